@@ -12,7 +12,7 @@ import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { describeResult, type Job } from '../harness/executor/executor.ts'
 import { type JobContext, JobRunner } from '../harness/executor/job-runner.ts'
 import { DEFAULT_CHECK_LIMITS } from '../harness/judge/limits.ts'
-import type { RunSpec } from '../results/run.ts'
+import type { RunSpec } from '../results/contracts/run.ts'
 import { formatTable } from './measure.ts'
 
 const TICKS_PER_SECOND = 100

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { basename, dirname, join } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
-import { backendNames } from '../results/backends.ts'
+import { backendNames } from '../results/contracts/backends.ts'
 import { findPlugInFile, listPlugInNames } from './base/catalog.ts'
 import { folders, product, root, sources, withoutComments } from './testing/sources.ts'
 

@@ -13,7 +13,7 @@ export {
   type IsolationLevel,
   implies,
 } from '../checkers/shared/promises.ts'
-export type { PlannedEpisode, Schedule, Trigger } from '../results/schedule.ts'
+export type { PlannedEpisode, Schedule, Trigger } from '../results/contracts/schedule.ts'
 export {
   type ErrorName,
   errorCodes,

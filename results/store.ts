@@ -23,9 +23,9 @@ import {
 } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
+import type { RunRecord, VerdictRecord } from './contracts/run.ts'
 import { linkFolder, replaceLink } from './platform.ts'
 import { readTextFile } from './regular-file.ts'
-import type { RunRecord, VerdictRecord } from './run.ts'
 import { replaceContent } from './write-file.ts'
 
 /** The store cannot be used as asked. `message` is one line that names the file and, if any, the field. */

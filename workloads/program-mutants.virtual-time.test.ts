@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { commandIn } from '../harness/testing/command.ts'
-import type { VerdictRecord } from '../results/run.ts'
+import type { VerdictRecord } from '../results/contracts/run.ts'
 import { programMutants } from './testing/mutants/programs.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-mutants-'))

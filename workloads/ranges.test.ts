@@ -5,7 +5,7 @@ import { formatOption } from '../checkers/core/options.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { simulateRun } from '../harness/testing/trials.ts'
-import { listErrorReasons } from '../results/outcome.ts'
+import { listErrorReasons } from '../results/contracts/outcome.ts'
 
 const catalog = await loadCatalog()
 const simulated = [...catalog.systems].filter(([, { program }]) => program !== undefined)

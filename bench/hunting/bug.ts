@@ -1,5 +1,5 @@
 /** What the benchmark of hunts knows about a bug. `corpus/benchmark/README.md` explains the benchmark. */
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 
 /** Files that are installed into a temporary folder, in which commands then run. */
 export interface Project {

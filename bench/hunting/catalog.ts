@@ -1,6 +1,6 @@
 /** The known bugs of `corpus/known-bugs/` that a workload can show, and that have a control. */
 import { pathInPackage } from '../../harness/base/version.ts'
-import { readKnownBugs } from '../../results/known-bug.ts'
+import { readKnownBugs } from '../../results/contracts/known-bug.ts'
 import { type Bug, countSeeds, type Finding, type Subject } from './bug.ts'
 
 const known = readKnownBugs(pathInPackage('corpus/known-bugs'))

@@ -1,7 +1,7 @@
 /** The benchmark must hold what its page promises, and must not give credit or a pass that a hunt has not earned. */
 import { describe, expect, test } from 'vitest'
 import { pathInPackage } from '../../harness/base/version.ts'
-import { readKnownBugs } from '../../results/known-bug.ts'
+import { readKnownBugs } from '../../results/contracts/known-bug.ts'
 import type { Bug, Finding } from './bug.ts'
 import { bugs, heldBack } from './bugs.ts'
 import { catalogBugs } from './catalog.ts'

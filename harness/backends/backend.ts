@@ -3,9 +3,9 @@
  * time, as plain processes, or not at all because they already run. `choose.ts` picks one, and `cluster.ts` describes
  * what it starts.
  */
-import type { BackendName, BackendTraits } from '../../results/backends.ts'
-import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
+import type { BackendName, BackendTraits } from '../../results/contracts/backends.ts'
+import type { RunRecord, RunSpec, SystemSpec } from '../../results/contracts/run.ts'
+import type { RunParameters } from '../../results/contracts/run-parameters.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { HelperProcess } from '../base/platform.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
@@ -152,7 +152,7 @@ export interface Backend extends BackendTraits {
   }
   /** How many seeds are worth trying before a violation counts as gone: for a finding, and before minimizing. */
   readonly seeds: { readonly finding: number; readonly shrink: number }
-  /** Defaults that differ from those in `results/run-parameters.ts`. */
+  /** Defaults that differ from those in `results/contracts/run-parameters.ts`. */
   defaults?(target: Target): Partial<RunParameters>
   /** The abilities that faults can use on this target, if the host allows them too. */
   listAbilities(target: Pick<Target, 'program'>): readonly Ability[]

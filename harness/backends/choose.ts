@@ -2,8 +2,8 @@
  * Chooses the backend of a run. The advice after a refusal comes from asking the other backends, so it never leads to a
  * second refusal. Whether this host can run the advised backend is a separate question, for its `probe`.
  */
-import type { BackendName } from '../../results/backends.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { BackendName } from '../../results/contracts/backends.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Backend, OpenOptions, ProbeRequest, RunRequirements, Target } from './backend.ts'
 import type { Environment } from './cluster.ts'

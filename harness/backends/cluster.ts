@@ -4,7 +4,7 @@
  */
 
 import type { Observation } from '../../checkers/shared/fault-events.ts'
-import type { ExpectedAssertion } from '../../results/assertions.ts'
+import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
 import { type Clock, realClock, wallTime } from '../base/clock.ts'
 import { EnvironmentError } from '../base/errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'

@@ -1,6 +1,6 @@
 /** All backends, and what follows from their traits. */
 import { availableParallelism } from 'node:os'
-import type { BackendName } from '../../results/backends.ts'
+import type { BackendName } from '../../results/contracts/backends.ts'
 import type { Backend, ProbeRequest } from './backend.ts'
 import { dockerBackend } from './docker/backend.ts'
 import { hostsBackend } from './hosts/backend.ts'

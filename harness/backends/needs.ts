@@ -1,6 +1,6 @@
 /** What a run needs from its backend, and the refusals that all backends share. */
-import type { Schedule } from '../../results/schedule.ts'
-import { formatSystem } from '../../results/user-system.ts'
+import type { Schedule } from '../../results/contracts/schedule.ts'
+import { formatSystem } from '../../results/contracts/user-system.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { RunRequirements, Target } from './backend.ts'

@@ -1,6 +1,7 @@
 /** Converts thrown values to reasons. The code of a reason determines the exit code of the process. */
+
+import type { Reason, ReasonCode } from '../../results/contracts/outcome.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
-import type { Reason, ReasonCode } from '../../results/outcome.ts'
 import { DiskError, StoreError } from '../../results/store.ts'
 import { EnvironmentError, Interrupted, messageOf, NotReady, UsageError } from './errors.ts'
 import { sanitizeText } from './foreign-text.ts'

@@ -1,5 +1,5 @@
 /** Errors with a defined meaning. `classify-error.ts` maps them to reasons and exit codes. */
-import type { InfrastructureCode } from '../../results/outcome.ts'
+import type { InfrastructureCode } from '../../results/contracts/outcome.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
 export class DefiniteError extends Error {

@@ -1,7 +1,7 @@
 /** Tells a running test or hunt from one that was killed. */
 import { lstatSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { HEARTBEAT_MS, SILENCE_MS } from '../../results/heartbeat.ts'
+import { HEARTBEAT_MS, SILENCE_MS } from '../../results/contracts/heartbeat.ts'
 import { readTextFile } from '../../results/regular-file.ts'
 import { wallTime } from './clock.ts'
 import { findLiveness, identifyOwnController } from './controller.ts'

@@ -9,7 +9,7 @@ import {
   parseOption,
 } from '../../checkers/core/options.ts'
 import { resolveOptionAliases } from '../../results/aliases.ts'
-import { parameterNames, toOptionName } from '../../results/run-parameters.ts'
+import { parameterNames, toOptionName } from '../../results/contracts/run-parameters.ts'
 import type { Options, OptionTexts, OptionValues } from '../plugin/options.ts'
 import { UsageError } from './errors.ts'
 import { formatDidYouMean } from './suggestion.ts'

@@ -6,7 +6,7 @@
 import { join, sep } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import type { Reason } from '../../results/outcome.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
 import { classifyError } from './classify-error.ts'
 import { Interrupted } from './errors.ts'
 

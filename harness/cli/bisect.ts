@@ -1,8 +1,8 @@
 /** `schism bisect`: finds the first release, image or commit of the tested system that shows a finding. */
 
 import { join } from 'node:path'
-import { testsProgram } from '../../results/backends.ts'
-import { deriveConclusion, INTERRUPTION } from '../../results/outcome.ts'
+import { testsProgram } from '../../results/contracts/backends.ts'
+import { deriveConclusion, INTERRUPTION } from '../../results/contracts/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'

@@ -1,6 +1,6 @@
 /** `schism check --follow`: checks a history while it grows. */
 import { existsSync, statSync } from 'node:fs'
-import { hasReason, listErrorReasons, type Reason } from '../../results/outcome.ts'
+import { hasReason, listErrorReasons, type Reason } from '../../results/contracts/outcome.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
 import { follow } from '../judge/growing/follow.ts'

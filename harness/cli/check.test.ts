@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
-import type { Conclusion } from '../../results/outcome.ts'
+import type { Conclusion } from '../../results/contracts/outcome.ts'
 import { commandIn } from '../testing/command.ts'
 import { createEdnFolder, event, ok, staleRead } from '../testing/edn-files.ts'
 

@@ -5,8 +5,8 @@
 
 import { join, resolve } from 'node:path'
 import { ciFiles } from '../../results/ci/record.ts'
+import { runParameters } from '../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { runParameters } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { makeCases } from '../commands/ci/cases.ts'
 import { withHuntLimit } from '../commands/ci/config.ts'

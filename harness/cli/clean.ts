@@ -1,5 +1,5 @@
 /** `schism clean`: removes what killed runs left behind. */
-import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { CleanReport } from '../backends/cluster.ts'
 import { backends } from '../backends/index.ts'

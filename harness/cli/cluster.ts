@@ -1,8 +1,8 @@
 /** `schism cluster`: `startCluster` behind HTTP, so that a test in any language can inject faults. */
 import { once } from 'node:events'
 import { fstatSync } from 'node:fs'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { serveCluster } from '../library/cluster/server.ts'
 import { startCluster } from '../library/cluster/start.ts'

@@ -11,7 +11,7 @@ import {
   exitCodeOf,
   INTERRUPTION,
   VALID,
-} from '../../results/outcome.ts'
+} from '../../results/contracts/outcome.ts'
 import { foldText } from '../../results/report/wrap.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { Interrupted } from '../base/errors.ts'

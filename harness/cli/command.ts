@@ -1,16 +1,16 @@
 /** Defines commands and parses their options. Every invalid option gives a one-line error. */
 import type { CommandModule, Options } from 'yargs'
 import { describeDefault, type OptionDeclaration, type OptionValue, parseOption } from '../../checkers/core/options.ts'
-import { omitUndefined } from '../../results/defined.ts'
-import type { Conclusion } from '../../results/outcome.ts'
-import { foldText } from '../../results/report/wrap.ts'
+import type { Conclusion } from '../../results/contracts/outcome.ts'
 import {
   type ParameterName,
   parseParameter,
   type RunParameters,
   runParameters,
   toOptionName,
-} from '../../results/run-parameters.ts'
+} from '../../results/contracts/run-parameters.ts'
+import { omitUndefined } from '../../results/defined.ts'
+import { foldText } from '../../results/report/wrap.ts'
 import { UsageError } from '../base/errors.ts'
 import { sanitizeText } from '../base/foreign-text.ts'
 

@@ -2,8 +2,8 @@
 
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { historyWriters, type WriterName } from '../../results/formats/write.ts'
-import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { writeUserFile } from '../../results/write-file.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { loadHistory } from '../judge/input.ts'

@@ -1,7 +1,7 @@
 /** `schism doctor`: check what this machine can run, and how to fix the rest. */
 
 import chalk from 'chalk'
-import { type Conclusion, conclusionFromReason, VALID } from '../../results/outcome.ts'
+import { type Conclusion, conclusionFromReason, VALID } from '../../results/contracts/outcome.ts'
 import type { SupportCheck } from '../backends/cluster.ts'
 import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'

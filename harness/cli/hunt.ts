@@ -3,7 +3,7 @@
  * simulated, and all others run on virtual time, or in containers where that does not work.
  */
 
-import { parameterNames } from '../../results/run-parameters.ts'
+import { parameterNames } from '../../results/contracts/run-parameters.ts'
 import { recordHunt } from '../commands/ci/hunt-case.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'

@@ -2,7 +2,7 @@
 
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
-import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { findComposeFiles, scaffoldTest } from '../targets/first-test.ts'
 import { starterLanguages, starterTemplates, type TemplateName, writeTemplate } from '../targets/starts.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { beforeAll, expect, test } from 'vitest'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import { pathInPackage } from '../base/version.ts'
 
 const store = mkdtempSync(join(tmpdir(), 'schism-known-bug-'))

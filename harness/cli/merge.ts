@@ -1,7 +1,7 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
 import { concludeMatrix } from '../../results/ci/record.ts'
-import type { Reason } from '../../results/outcome.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { gatherFiles } from '../commands/ci/gather.ts'

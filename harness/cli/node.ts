@@ -1,7 +1,7 @@
 /** `schism node`: runs a reference system as a Maelstrom node, so that other tools can test it. */
 
 import { createInterface } from 'node:readline'
-import { type Conclusion, VALID } from '../../results/outcome.ts'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { maelstromTypes, ReferenceNode } from '../backends/programs/reference-node.ts'
 import { decodeMessage } from '../backends/shared/maelstrom/wire.ts'
 import { loadPlugIn } from '../base/catalog.ts'

@@ -1,6 +1,6 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
-import type { Conclusion } from '../../results/outcome.ts'
+import type { Conclusion } from '../../results/contracts/outcome.ts'
 import { findOutputWidth } from '../../results/report/wrap.ts'
 import { UsageError } from '../base/errors.ts'
 import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'

@@ -1,7 +1,7 @@
 /** `schism replay --branch`, and what it shares with `--stop-at`. Both need a backend that repeats a run exactly. */
 import { join } from 'node:path'
-import { BRANCHES_FILE, type BranchesRecord, describeBranches } from '../../results/branches.ts'
-import type { Conclusion } from '../../results/outcome.ts'
+import { BRANCHES_FILE, type BranchesRecord, describeBranches } from '../../results/contracts/branches.ts'
+import type { Conclusion } from '../../results/contracts/outcome.ts'
 import { files, writeAtomically } from '../../results/store.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
 import type { Executors } from '../commands/execution.ts'

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { type Conclusion, conclusionFromReason, listErrorReasons, VALID } from '../../results/outcome.ts'
+import { type Conclusion, conclusionFromReason, listErrorReasons, VALID } from '../../results/contracts/outcome.ts'
 import { files } from '../../results/store.ts'
 import { collectErrorMessages, EnvironmentError, UsageError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'

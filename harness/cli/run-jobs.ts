@@ -1,5 +1,5 @@
 /** Shared by `schism test` and `schism replay`: executes a batch of runs and prints the report of the worst one. */
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import { type Batch, executeBatch } from '../commands/batch.ts'
 import { recordCase } from '../commands/ci/case-record.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'

@@ -1,7 +1,7 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
 
+import type { UserSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import type { UserSystem } from '../../results/user-system.ts'
 import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import type { SystemRequest } from '../commands/system.ts'

@@ -1,5 +1,5 @@
 /** `schism test`: runs a test on a cluster, checks the history and prints the report. */
-import { parameterNames } from '../../results/run-parameters.ts'
+import { parameterNames } from '../../results/contracts/run-parameters.ts'
 import { planTest } from '../commands/test.ts'
 import { defineCommand } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'

@@ -1,7 +1,7 @@
 /** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
 
-import { type BackendName, backendNames, testsHosts } from '../../results/backends.ts'
-import { type Conclusion, conclusionFromReason, VALID } from '../../results/outcome.ts'
+import { type BackendName, backendNames, testsHosts } from '../../results/contracts/backends.ts'
+import { type Conclusion, conclusionFromReason, VALID } from '../../results/contracts/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { backends } from '../backends/index.ts'
 import { messageOf, UsageError } from '../base/errors.ts'

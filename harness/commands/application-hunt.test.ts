@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from 'vitest'
-import { deriveConclusion, VALID } from '../../results/outcome.ts'
+import { deriveConclusion, VALID } from '../../results/contracts/outcome.ts'
 import { Coverage } from '../search/loop/coverage.ts'
 import type { SweepCoverage } from '../search/loop/levels.ts'
 import { describeHuntReport, type HuntReport } from './hunt.ts'

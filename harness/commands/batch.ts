@@ -1,10 +1,14 @@
 /** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
 import chalk from 'chalk'
-import { outcomes, type Reason, VALID } from '../../results/outcome.ts'
+import { outcomes, type Reason, VALID } from '../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
+import {
+  describeViolationRate,
+  type ViolationRate,
+  withConfidenceInterval,
+} from '../../results/contracts/violation-share.ts'
 import { describeExcuses } from '../../results/report/excuses.ts'
 import { formatScreen } from '../../results/report/render/screen.ts'
-import type { RunRecord } from '../../results/run.ts'
-import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { describeResult, type Executor, type Job, type RunResult } from '../executor/executor.ts'
 import { measureReproduction } from '../executor/reproduction.ts'

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listFindings } from '../../results/finding.ts'
+import { listFindings } from '../../results/contracts/finding.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { pathInPackage } from '../base/version.ts'
 import { commandIn } from '../testing/command.ts'

@@ -3,8 +3,8 @@
  * call them. This file opens their executor: on this machine, or on the workers of a queue.
  */
 
-import { type BackendName, testsHosts } from '../../results/backends.ts'
-import type { SystemSpec } from '../../results/run.ts'
+import { type BackendName, testsHosts } from '../../results/contracts/backends.ts'
+import type { SystemSpec } from '../../results/contracts/run.ts'
 import { openStore } from '../../results/store.ts'
 import { backends, findObstacle } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'

@@ -1,10 +1,10 @@
 /** Reads the known findings of a system, for hunts and replays. */
 import { dirname, join, resolve } from 'node:path'
 import { quote } from '../../results/command-line.ts'
+import { DEFAULT_FINDINGS, listFindings, locatePlan } from '../../results/contracts/finding.ts'
+import type { SystemSpec } from '../../results/contracts/run.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { DEFAULT_FINDINGS, listFindings, locatePlan } from '../../results/finding.ts'
 import { relativePath } from '../../results/platform.ts'
-import type { SystemSpec } from '../../results/run.ts'
 import { findingToRequest, readFinding } from '../run/request.ts'
 import { listExternalCode, listTextOptions, requireTrust } from '../run/trust.ts'
 import type { FindingCheck, PlannedFinding } from '../search/guard/check.ts'

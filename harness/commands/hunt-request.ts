@@ -1,8 +1,8 @@
 /** The request for one hunt, and the command that repeats it. */
 import { quote } from '../../results/command-line.ts'
+import { formatParameters } from '../../results/contracts/run-parameters.ts'
+import { formatSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { formatParameters } from '../../results/run-parameters.ts'
-import { formatSystem } from '../../results/user-system.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import type { Shard } from '../search/memory/order.ts'

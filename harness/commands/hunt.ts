@@ -1,7 +1,7 @@
 /** A hunt executes many seeded runs until one breaks the promise, and minimizes that run. */
 
 import chalk from 'chalk'
-import { deriveConclusion } from '../../results/outcome.ts'
+import { deriveConclusion } from '../../results/contracts/outcome.ts'
 import { shortenPath } from '../../results/replay-command.ts'
 import { describeExcuses } from '../../results/report/excuses.ts'
 import { label, labelled } from '../../results/report/render/lines.ts'

@@ -1,10 +1,14 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
 
+import {
+  describeViolationRate,
+  type ViolationRate,
+  withConfidenceInterval,
+} from '../../results/contracts/violation-share.ts'
 import { shortenPath } from '../../results/replay-command.ts'
 import { label } from '../../results/report/render/lines.ts'
 import { formatFact, formatScreen } from '../../results/report/render/screen.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { describeViolationRate, type ViolationRate, withConfidenceInterval } from '../../results/violation-share.ts'
 import type { ConfirmationResult } from '../search/minimize/confirmation.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeSize } from '../search/minimize/size.ts'

@@ -2,10 +2,10 @@
 
 import { join, resolve } from 'node:path'
 import { resolveOptionAliases } from '../../results/aliases.ts'
-import { testsApplication } from '../../results/application.ts'
-import type { BackendName } from '../../results/backends.ts'
+import { testsApplication } from '../../results/contracts/application.ts'
+import type { BackendName } from '../../results/contracts/backends.ts'
+import { runParameters } from '../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { runParameters } from '../../results/run-parameters.ts'
 import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends, isQuick } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'

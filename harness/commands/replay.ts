@@ -1,10 +1,10 @@
 /** Plans the runs that repeat a recorded run, a finding or a known bug. */
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { DEFAULT_FINDINGS } from '../../results/contracts/finding.ts'
+import { compareMachines } from '../../results/contracts/machine.ts'
+import { outcomeOfReason, type Reason } from '../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { DEFAULT_FINDINGS } from '../../results/finding.ts'
-import { compareMachines } from '../../results/machine.ts'
-import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'

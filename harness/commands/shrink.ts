@@ -3,18 +3,18 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { readJson } from '../../results/archive/read-json.ts'
-import { omitUndefined } from '../../results/defined.ts'
-import { withMigration } from '../../results/migrations.ts'
+import { withMigration } from '../../results/contracts/migrations.ts'
 import {
   type Conclusion,
   conclusionFromReason,
   deriveConclusion,
   INTERRUPTION,
   VIOLATION,
-} from '../../results/outcome.ts'
+} from '../../results/contracts/outcome.ts'
+import { executedSchedule } from '../../results/contracts/schedule.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { readRun } from '../../results/read-run.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { executedSchedule } from '../../results/schedule.ts'
 import { EXECUTED_FILE, files } from '../../results/store.ts'
 import { backends, isQuick } from '../backends/index.ts'
 import { monotonicMs } from '../base/clock.ts'

@@ -1,8 +1,8 @@
 /** The system and settings that `test` and `hunt` are asked to run. */
 
-import type { RunSpec } from '../../results/run.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
-import type { UserSystem } from '../../results/user-system.ts'
+import type { RunSpec } from '../../results/contracts/run.ts'
+import type { RunParameters } from '../../results/contracts/run-parameters.ts'
+import type { UserSystem } from '../../results/contracts/user-system.ts'
 import { findSystemArgument } from '../backends/needs.ts'
 import { UsageError } from '../base/errors.ts'
 import { listFilesToLoad } from '../run/own-files.ts'

@@ -1,8 +1,8 @@
 /** Plans the runs of a test. */
 
-import type { BackendName } from '../../results/backends.ts'
-import { testsProgram } from '../../results/backends.ts'
-import { MAX_SEED } from '../../results/run-parameters.ts'
+import type { BackendName } from '../../results/contracts/backends.ts'
+import { testsProgram } from '../../results/contracts/backends.ts'
+import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import { planOnBackend, toRunRequirements } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'

@@ -2,9 +2,9 @@
  * Tries the user's own system on virtual time if only a run can show whether it works there, and finds another backend
  * if not.
  */
-import type { BackendName } from '../../results/backends.ts'
-import { isLimitOfBackend } from '../../results/outcome.ts'
-import type { RunSpec, VerdictRecord } from '../../results/run.ts'
+import type { BackendName } from '../../results/contracts/backends.ts'
+import { isLimitOfBackend } from '../../results/contracts/outcome.ts'
+import type { RunSpec, VerdictRecord } from '../../results/contracts/run.ts'
 import type { RunRequirements, Target } from '../backends/backend.ts'
 import { findAlternative } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readCiRecord } from '../../results/ci/record.ts'
 import { splitCommand } from '../../results/command-line.ts'
-import { listHuntIds, readHuntPage } from '../../results/hunt-page.ts'
+import { listHuntIds, readHuntPage } from '../../results/contracts/hunt-page.ts'
 import { createTestFolder, writerIn } from '../../results/testing/folders.ts'
 import { commandIn } from '../testing/command.ts'
 

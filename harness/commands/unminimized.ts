@@ -2,9 +2,9 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { HuntPage, UnminimizedViolation } from '../../results/hunt-page.ts'
+import type { HuntPage, UnminimizedViolation } from '../../results/contracts/hunt-page.ts'
+import type { FoundAnomaly } from '../../results/contracts/run.ts'
 import { formatRunCommand } from '../../results/replay-command.ts'
-import type { FoundAnomaly } from '../../results/run.ts'
 import { files, writeAtomically } from '../../results/store.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { describeCause } from '../search/guard/symptoms.ts'

@@ -4,8 +4,8 @@
  */
 import { setMaxListeners } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
-import { type BackendName, testsHosts } from '../../results/backends.ts'
-import { INTERRUPTION } from '../../results/outcome.ts'
+import { type BackendName, testsHosts } from '../../results/contracts/backends.ts'
+import { INTERRUPTION } from '../../results/contracts/outcome.ts'
 import type { RemoteHost, RemoteWorkspace } from '../backends/backend.ts'
 import { backends, defaultConcurrency, estimateMs } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'

@@ -1,8 +1,8 @@
 /** Keeps the workspaces of an executor on other machines, for the backends that this host cannot run. */
 import { resolve } from 'node:path'
-import { type BackendName, testsProgram } from '../../results/backends.ts'
+import { type BackendName, testsProgram } from '../../results/contracts/backends.ts'
+import type { SystemSpec } from '../../results/contracts/run.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import type { SystemSpec } from '../../results/run.ts'
 import type { RemoteHost, RemoteWorkspace, WorkspaceRequest } from '../backends/backend.ts'
 import { adviseOtherBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'

@@ -2,8 +2,8 @@
  * Measures how often a run reproduces a violation. Repeated tests, CI, the minimizer, campaigns and bisection all use
  * it.
  */
-import type { VerdictRecord } from '../../results/run.ts'
-import { MAX_SEED } from '../../results/run-parameters.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
+import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { backends } from '../backends/index.ts'
 import { runConcurrently } from '../base/promises.ts'

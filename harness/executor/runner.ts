@@ -5,11 +5,11 @@
 
 import { resolve } from 'node:path'
 import chalk from 'chalk'
+import { INTERRUPTION, type Reason } from '../../results/contracts/outcome.ts'
+import { mapPaths } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { withForwardSlashes } from '../../results/platform.ts'
 import { formatDuration } from '../../results/report/text.ts'
-import { mapPaths } from '../../results/user-system.ts'
 import type { RemoteWorkspace } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'

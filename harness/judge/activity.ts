@@ -10,12 +10,12 @@ import {
   readObservations,
 } from '../../checkers/shared/fault-events.ts'
 import { readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
-import type { ExpectedAssertion } from '../../results/assertions.ts'
-import { backendTraits } from '../../results/backends.ts'
+import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
+import { backendTraits } from '../../results/contracts/backends.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
+import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
-import type { PlannedCall } from '../../results/schedule.ts'
 import { tally } from '../../results/tally.ts'
 
 /** A client call from the main phase, with the `index` of its invocation in the history. */

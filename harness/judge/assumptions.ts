@@ -4,8 +4,8 @@
  */
 import { combineValidity, type Limits, type Verdict } from '../../checkers/core/checker.ts'
 import { FAIL, type History } from '../../checkers/core/history/history.ts'
-import type { VerdictRecord } from '../../results/run.ts'
-import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
+import { makeUnjudgedVerdict } from '../../results/contracts/unjudged.ts'
 import { OptionError } from './choose.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'

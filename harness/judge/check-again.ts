@@ -2,8 +2,8 @@
  * Rules for checking a stored run a second time. A truncated history, a missing checker or a check that hits its limits
  * must not overwrite a stored verdict.
  */
-import { hasReason, INVARIANT_PREFIX, outcomeOfReason } from '../../results/outcome.ts'
-import type { VerdictRecord } from '../../results/run.ts'
+import { hasReason, INVARIANT_PREFIX, outcomeOfReason } from '../../results/contracts/outcome.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { withNotes, withReasons } from './record.ts'
 
 export interface RecheckResult {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { testExcuse } from '../../checkers/testing/excuses.ts'
-import { deriveConclusion, exitCodeOf, type ReasonCode } from '../../results/outcome.ts'
+import { deriveConclusion, exitCodeOf, type ReasonCode } from '../../results/contracts/outcome.ts'
 import { concludeRuns, OutcomeTally } from './conclusions.ts'
 
 const valid = { ...deriveConclusion([]), anomalies: [] }

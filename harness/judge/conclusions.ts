@@ -11,11 +11,11 @@ import {
   outcomeOfReason,
   outcomes,
   type Reason,
-} from '../../results/outcome.ts'
+} from '../../results/contracts/outcome.ts'
+import type { JudgedRule } from '../../results/contracts/rules.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { mergeRules } from '../../results/report/rules.ts'
 import { pluralize } from '../../results/report/text.ts'
-import type { JudgedRule } from '../../results/rules.ts'
-import type { VerdictRecord } from '../../results/run.ts'
 import { withExcuses } from './record.ts'
 
 type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies' | 'rules' | 'excuses'>

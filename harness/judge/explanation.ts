@@ -7,7 +7,7 @@ import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
-import type { Placement, VerdictRecord } from '../../results/run.ts'
+import type { Placement, VerdictRecord } from '../../results/contracts/run.ts'
 
 /** A partial linearization is cut to this many operations, keeping those closest to the violation. */
 const ORDERED_MAX = 10_000

@@ -2,6 +2,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { History } from '../../checkers/core/history/history.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import { sessionFormats } from '../../results/formats/format.ts'
 import {
   isHistoryFolder,
@@ -11,9 +13,7 @@ import {
   readRunHistory,
   readStandardInput,
 } from '../../results/formats/read.ts'
-import type { Reason } from '../../results/outcome.ts'
 import { isMissingOrEmpty } from '../../results/regular-file.ts'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 import { describeUnreadable } from '../base/input-errors.ts'

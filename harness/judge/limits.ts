@@ -1,6 +1,6 @@
 /** The limits of a check: elapsed time, and the total memory of its threads. */
 import type { Limits } from '../../checkers/core/checker.ts'
-import type { Reason } from '../../results/outcome.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
 import { monotonicMs } from '../base/clock.ts'
 
 export interface CheckLimits {

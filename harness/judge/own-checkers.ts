@@ -3,7 +3,7 @@
  * one and report the run as valid.
  */
 import { resolve } from 'node:path'
-import type { RunSpec, SystemSpec } from '../../results/run.ts'
+import type { RunSpec, SystemSpec } from '../../results/contracts/run.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { formatDidYouMean } from '../base/suggestion.ts'

@@ -1,8 +1,8 @@
 /** Checks inputs on worker threads, each within limits of time and memory. */
 
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
-import type { VerdictRecord } from '../../results/run.ts'
-import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
+import { makeUnjudgedVerdict } from '../../results/contracts/unjudged.ts'
 import { UsageError } from '../base/errors.ts'
 import { type WorkerPool, workerPool } from '../base/worker-pool.ts'
 import type { JudgeInput, ReportMode } from './input.ts'

@@ -3,7 +3,7 @@ import type { Checker, Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { pluralize } from '../../checkers/shared/format.ts'
 import { withStepLimit } from '../../checkers/strong-consistency/sequential/decide-sequential.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { Workload } from '../plugin/workload.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Checker } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
-import type { ReasonCode } from '../../results/outcome.ts'
+import type { ReasonCode } from '../../results/contracts/outcome.ts'
 import { startLimits } from './limits.ts'
 import { judgeHistory, makeVerdictRecord, withReasons } from './record.ts'
 

@@ -4,7 +4,8 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import type { History } from '../../checkers/core/history/history.ts'
-import { backendTraits } from '../../results/backends.ts'
+import { backendTraits } from '../../results/contracts/backends.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
@@ -14,7 +15,6 @@ import { type ConsoleReport, consoleReport } from '../../results/report/render/c
 import { formatScreen, type Screen, screenReport } from '../../results/report/render/screen.ts'
 import { countRunEvents, readRunEvents } from '../../results/report/run-events.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { inheritColours } from '../base/output-guard.ts'
@@ -65,7 +65,7 @@ export const reportVerdict = async (
   const mayLoseHistory = reportMode !== 'report' && judged.outcome === 'valid'
   let verdict: VerdictRecord = mayLoseHistory ? { ...judged, cluster: countRunEvents(readRunEvents(history)) } : judged
   let reportPath: string | undefined
-  const { isSavedFinding } = await import('../../results/finding.ts')
+  const { isSavedFinding } = await import('../../results/contracts/finding.ts')
   // Saved findings are not updated: they are under version control, and lack the logs that a report page needs.
   if (isStored && !isSavedFinding(folder))
     try {

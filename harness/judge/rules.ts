@@ -5,8 +5,8 @@
 import type { Anomaly, Checker, Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { findBrokenRule, type Rule } from '../../checkers/core/rule.ts'
+import type { JudgedRule } from '../../results/contracts/rules.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import type { JudgedRule } from '../../results/rules.ts'
 
 /**
  * A checker's verdict, with its rules. Each anomaly has the name of the rule that it breaks, if the checker declares

@@ -4,7 +4,7 @@
  */
 import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { type FaultRecord, findObservations, type Observation } from '../../checkers/shared/fault-events.ts'
-import type { ExpectedAssertion } from '../../results/assertions.ts'
+import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
 import type { LogLine } from '../../results/report/log-excerpt.ts'
 
 /** Separates the sorted names of active faults from the message type. */

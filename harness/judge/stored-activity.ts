@@ -1,9 +1,9 @@
 /** Measures what a stored run has done, for the search that has started it. */
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
-import { readExpectedAssertions } from '../../results/assertions.ts'
+import { readExpectedAssertions } from '../../results/contracts/assertions.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { type Activity, measureActivity } from './activity.ts'
 import { measureFailovers } from './failovers.ts'

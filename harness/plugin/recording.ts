@@ -3,7 +3,7 @@
  * run, asks each fault where it could have acted, and repeats the run once for each of these points.
  */
 import type { Json } from '../../checkers/shared/fault-events.ts'
-import type { PlannedCall } from '../../results/schedule.ts'
+import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { DiskChange } from './capabilities/disks.ts'
 import type { SentRequest } from './capabilities/requests.ts'
 import type { Topology } from './topology.ts'

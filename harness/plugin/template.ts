@@ -1,6 +1,6 @@
 /** Named fault schedules. */
 
-import type { Schedule } from '../../results/schedule.ts'
+import type { Schedule } from '../../results/contracts/schedule.ts'
 import type { Options, OptionValues } from './options.ts'
 import type { Random } from './random.ts'
 import type { Topology } from './topology.ts'

@@ -1,7 +1,7 @@
 /** A user's test of an application, as `defineTest` of `schism/test` returns it. */
 import type { OptionDeclaration } from '../../checkers/core/options.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
-import type { ComposeSystem } from '../../results/user-system.ts'
+import type { RunParameters } from '../../results/contracts/run-parameters.ts'
+import type { ComposeSystem } from '../../results/contracts/user-system.ts'
 import type { Protocol } from './protocol.ts'
 import type { Workload } from './workload.ts'
 

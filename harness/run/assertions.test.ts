@@ -1,6 +1,6 @@
 /** Assertions in whole simulated runs. */
 import { expect, test } from 'vitest'
-import { findingSpec } from '../../results/finding.ts'
+import { findingSpec } from '../../results/contracts/finding.ts'
 import { consoleReport } from '../../results/report/render/console.ts'
 import { defineSimulation } from '../backends/shared/node/simulation.ts'
 import { loadCatalog } from '../base/catalog.ts'

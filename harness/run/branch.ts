@@ -1,8 +1,8 @@
 /** A branch of a search on virtual time. It takes the steps of any other run, but writes no files. */
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
-import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
-import type { VerdictRecord } from '../../results/run.ts'
+import { INTERRUPTION, type Reason } from '../../results/contracts/outcome.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { withUncaughtErrors } from '../base/uncaught.ts'
 import { measureActivity } from '../judge/activity.ts'

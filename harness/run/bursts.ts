@@ -7,7 +7,7 @@
  * then free to write there, or to read at the deposed one. An inferred leader needs a write to confirm it, so the
  * clients of a candidate do not wait.
  */
-import type { PlannedEpisode } from '../../results/schedule.ts'
+import type { PlannedEpisode } from '../../results/contracts/schedule.ts'
 import { milliseconds, seconds } from '../base/clock.ts'
 
 const BEFORE_NS = milliseconds(250)

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events'
 import type { Call, Key } from '../../checkers/core/history/history.ts'
-import type { RunRecord } from '../../results/run.ts'
-import { chooseClientNode } from '../../results/run-parameters.ts'
-import type { PlannedCall } from '../../results/schedule.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
+import { chooseClientNode } from '../../results/contracts/run-parameters.ts'
+import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { random } from '../base/random.ts'

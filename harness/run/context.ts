@@ -1,7 +1,7 @@
 /** The context that the phases of a run receive. */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { Environment } from '../backends/cluster.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { EventLog } from '../base/recorder.ts'

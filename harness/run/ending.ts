@@ -6,7 +6,7 @@ import type { Call, HistoryEvent, Key } from '../../checkers/core/history/histor
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { Settling } from '../../checkers/shared/final-events.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { Environment, RunningCluster } from '../backends/cluster.ts'
 import { milliseconds, sleep } from '../base/clock.ts'
 import { NotReady } from '../base/errors.ts'

@@ -1,9 +1,9 @@
 /** Handles parameters that give a user's file in place of the name of a workload, a fault or a template. */
 import { resolve } from 'node:path'
+import type { SystemSpec } from '../../results/contracts/run.ts'
+import type { RunParameters } from '../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { splitAtColons } from '../../results/platform.ts'
-import type { SystemSpec } from '../../results/run.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'

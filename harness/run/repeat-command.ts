@@ -3,8 +3,8 @@
  * need `schism replay`.
  */
 import { formatVariables, quote } from '../../results/command-line.ts'
-import { formatParameters } from '../../results/run-parameters.ts'
-import { formatSystem } from '../../results/user-system.ts'
+import { formatParameters } from '../../results/contracts/run-parameters.ts'
+import { formatSystem } from '../../results/contracts/user-system.ts'
 import { formatPlugIns } from './own-files.ts'
 import { formatFaults, type RunRequest } from './request.ts'
 

@@ -3,7 +3,7 @@
  * variables, because a run from someone else can set them without the user's consent.
  */
 
-import type { RunSpec } from '../../results/run.ts'
+import type { RunSpec } from '../../results/contracts/run.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { mapStrings } from '../base/foreign-text.ts'
 import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'

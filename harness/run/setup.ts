@@ -1,7 +1,7 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
 
-import { backendTraits } from '../../results/backends.ts'
-import type { RunRecord } from '../../results/run.ts'
+import { backendTraits } from '../../results/contracts/backends.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { ClusterRequest } from '../backends/cluster.ts'
 import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'

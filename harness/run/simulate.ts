@@ -3,10 +3,10 @@
  * record. Nothing is written to disk, which allows thousands of runs a minute.
  */
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import type { ExpectedAssertion } from '../../results/assertions.ts'
-import type { Reason } from '../../results/outcome.ts'
-import type { RunRecord, VerdictRecord } from '../../results/run.ts'
-import type { ExecutedSchedule } from '../../results/schedule.ts'
+import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
+import type { ExecutedSchedule } from '../../results/contracts/schedule.ts'
 import { simulatedEnvironment } from '../backends/sim/sim.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import type { EventLog } from '../base/recorder.ts'

@@ -3,7 +3,7 @@
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { isPlannedHolderCrash, MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import { milliseconds } from '../base/clock.ts'
 import { isAnswered } from './answers.ts'
 

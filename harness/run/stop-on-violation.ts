@@ -2,8 +2,8 @@
  * `--stop-on-violation`: checks a run while it is in progress, and ends its main phase at the first definite violation.
  * The run then finishes normally, with final reads, so that the ordinary check sees a complete history.
  */
-import { hasReason } from '../../results/outcome.ts'
-import type { VerdictRecord } from '../../results/run.ts'
+import { hasReason } from '../../results/contracts/outcome.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { messageOf } from '../base/errors.ts'
 import { follow } from '../judge/growing/follow.ts'
 import type { CheckLimits } from '../judge/limits.ts'

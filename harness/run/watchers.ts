@@ -1,6 +1,6 @@
 /** Watches the leaders, the clocks and the logs of a cluster during a run. */
 
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
 import { hasTriggerOfKind, listRequiredAbilities } from '../backends/needs.ts'
 import { type Clock, milliseconds, seconds, sleep } from '../base/clock.ts'

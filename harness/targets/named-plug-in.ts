@@ -1,5 +1,5 @@
 /** Loads only the system or client that a run names, because each one imports its database driver. */
-import type { UserSystem } from '../../results/user-system.ts'
+import type { UserSystem } from '../../results/contracts/user-system.ts'
 import { type Catalog, loadPlugIn, loadPlugIns } from '../base/catalog.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 

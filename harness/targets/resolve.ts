@@ -5,9 +5,9 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
+import type { SystemSpec } from '../../results/contracts/run.ts'
+import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import type { SystemSpec } from '../../results/run.ts'
-import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Target } from '../backends/backend.ts'
 import { programContainerSpec } from '../backends/shared/node/spec.ts'
 import { type Catalog, findPlugInFile, listPlugInNames, loadCatalog, requirePlugIn } from '../base/catalog.ts'

@@ -1,5 +1,5 @@
 /** Takes the secrets out of the description of a user's system, and puts them back before it is used. */
-import type { UserSystem } from '../../results/user-system.ts'
+import type { UserSystem } from '../../results/contracts/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
 

@@ -1,9 +1,9 @@
 /** Finds a user's test file (`schism/test`), and says what a run needs from it. */
 import { readdirSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
-import { TEST_WORKLOAD } from '../../results/application.ts'
-import type { RunParameters } from '../../results/run-parameters.ts'
-import { type ComposeSystem, mapPaths } from '../../results/user-system.ts'
+import { TEST_WORKLOAD } from '../../results/contracts/application.ts'
+import type { RunParameters } from '../../results/contracts/run-parameters.ts'
+import { type ComposeSystem, mapPaths } from '../../results/contracts/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { collectErrorMessages, UsageError } from '../base/errors.ts'
 import type { Test } from '../plugin/test.ts'

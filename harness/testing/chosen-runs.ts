@@ -1,5 +1,5 @@
 /** Plays the choices of a hunt without executing its runs. */
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { RunResult } from '../executor/executor.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { RunChooser } from '../search/loop/search.ts'

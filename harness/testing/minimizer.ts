@@ -1,5 +1,5 @@
 /** Runs the minimizer against a fake system defined by a function. Time is measured in executed runs. */
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { Minimizer, type MinimizerStrategy } from '../search/minimize/minimizer.ts'
 import { hasValidSchedule } from '../search/minimize/valid-schedule.ts'

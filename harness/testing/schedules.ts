@@ -1,5 +1,5 @@
 /** For tests of schedules: runs a schedule with fake faults on virtual time, and records what happens. */
-import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
+import type { PlannedEpisode, Schedule } from '../../results/contracts/schedule.ts'
 import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
 import { seconds, sleep } from '../base/clock.ts'
 import { random } from '../base/random.ts'

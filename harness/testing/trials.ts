@@ -3,7 +3,7 @@
  * plug-ins.
  */
 
-import type { RunRecord } from '../../results/run.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
 import { type Catalog, loadCatalog } from '../base/catalog.ts'
 import { measureActivity } from '../judge/activity.ts'
 import type { OptionTexts } from '../plugin/options.ts'

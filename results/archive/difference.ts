@@ -4,9 +4,9 @@
  */
 import { basename } from 'node:path'
 import { z } from 'zod'
+import type { RunRecord, VerdictRecord } from '../contracts/run.ts'
 import { omitUndefined } from '../defined.ts'
 import { formatValue, pluralize } from '../report/text.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { type RunStats, runStatsSchema } from './numbers.ts'
 import { rowOutcomes, toRowOutcome } from './row.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listFindings } from '../finding.ts'
+import { listFindings } from '../contracts/finding.ts'
 import { files } from '../store.ts'
 import { readVerdict } from './stored.ts'
 

@@ -3,11 +3,11 @@
  */
 
 import { z } from 'zod'
-import { causeSchema } from '../cause.ts'
-import { usedExcuses } from '../excuses.ts'
-import { outcomes, reasonCodes } from '../outcome.ts'
-import { judgedRule } from '../rules.ts'
-import { storedVersions } from '../versions.ts'
+import { causeSchema } from '../contracts/cause.ts'
+import { usedExcuses } from '../contracts/excuses.ts'
+import { outcomes, reasonCodes } from '../contracts/outcome.ts'
+import { judgedRule } from '../contracts/rules.ts'
+import { storedVersions } from '../contracts/versions.ts'
 
 const index = z.number().int().nonnegative()
 const key = z.union([z.string(), z.number()])

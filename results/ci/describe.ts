@@ -2,8 +2,8 @@
 
 import { mergeExcuses } from '../../checkers/core/excuses.ts'
 import { appendTo } from '../../checkers/core/maps.ts'
-import { backendTraits } from '../backends.ts'
-import type { FindingState } from '../finding.ts'
+import { backendTraits } from '../contracts/backends.ts'
+import type { FindingState } from '../contracts/finding.ts'
 import { describeExcuses } from '../report/excuses.ts'
 import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'

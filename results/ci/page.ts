@@ -1,6 +1,6 @@
 /** `index.html`, the page of a CI job: its verdict, its findings, and a link to each hunt and run. */
-import { locatePlan } from '../finding.ts'
-import { outcomes } from '../outcome.ts'
+import { locatePlan } from '../contracts/finding.ts'
+import { outcomes } from '../contracts/outcome.ts'
 import { withForwardSlashes } from '../platform.ts'
 import type { PageFiles } from '../report/page-build.ts'
 import {

@@ -6,14 +6,22 @@
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
-import { backendNames } from '../backends.ts'
-import { usedExcuses } from '../excuses.ts'
-import { findingStatus } from '../finding.ts'
-import { withMigration } from '../migrations.ts'
-import { type Conclusion, deriveConclusion, exitCodeOf, hasReason, outcomes, type Reason, VALID } from '../outcome.ts'
-import { judgedRule } from '../rules.ts'
-import { storedVersions } from '../versions.ts'
-import { violationRateSchema } from '../violation-share.ts'
+import { backendNames } from '../contracts/backends.ts'
+import { usedExcuses } from '../contracts/excuses.ts'
+import { findingStatus } from '../contracts/finding.ts'
+import { withMigration } from '../contracts/migrations.ts'
+import {
+  type Conclusion,
+  deriveConclusion,
+  exitCodeOf,
+  hasReason,
+  outcomes,
+  type Reason,
+  VALID,
+} from '../contracts/outcome.ts'
+import { judgedRule } from '../contracts/rules.ts'
+import { storedVersions } from '../contracts/versions.ts'
+import { violationRateSchema } from '../contracts/violation-share.ts'
 
 export { ciFiles } from './files.ts'
 

@@ -2,8 +2,8 @@
  * Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's
  * code.
  */
-import { testsHosts } from '../backends.ts'
-import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { testsHosts } from '../contracts/backends.ts'
+import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../contracts/outcome.ts'
 import { formatRunArgument } from '../replay-command.ts'
 import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
 import { isUnchecked, type ReportInput } from './findings.ts'

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { createSetChecker, setChecker } from '../../checkers/data-types/set/index.ts'
-import type { VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
 const verdictOf = (checkers: VerdictRecord['checkers'], lost: readonly number[] = []): VerdictRecord => ({

@@ -1,9 +1,9 @@
 /** The input of every report: the verdict, client-side measurements, and cluster events. */
 import type { History } from '../../checkers/core/history/history.ts'
-import { testsApplication } from '../application.ts'
 import type { ClusterNumbers } from '../archive/verdict.ts'
-import type { Reason, ReasonCode } from '../outcome.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
+import { testsApplication } from '../contracts/application.ts'
+import type { Reason, ReasonCode } from '../contracts/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../contracts/run.ts'
 import { groupErrors } from './errors.ts'
 import { knownVersion } from './known-version.ts'
 import { type HistoryMetrics, measureHistory, readStoredMetrics } from './measure.ts'

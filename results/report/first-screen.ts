@@ -4,8 +4,8 @@
  */
 
 import type { Stats } from '../../checkers/core/checker.ts'
-import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
-import type { Placement } from '../run.ts'
+import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../contracts/outcome.ts'
+import type { Placement } from '../contracts/run.ts'
 import { suggestNextSteps } from './advice.ts'
 import { describeExcuses } from './excuses.ts'
 import { describeTestSubject, findVacuousRunReason, neverStarted, type ReportInput } from './findings.ts'

@@ -4,8 +4,8 @@
  */
 
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { hasReason, INVARIANT_PREFIX, isLimitOfBackend, type Reason } from '../outcome.ts'
-import type { VerdictRecord } from '../run.ts'
+import { hasReason, INVARIANT_PREFIX, isLimitOfBackend, type Reason } from '../contracts/outcome.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { hasUserTestError } from './advice.ts'
 import { describeTestSubject, isUnchecked, neverStarted, type ReportInput } from './findings.ts'
 import { findRuleOf } from './rules.ts'

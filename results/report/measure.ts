@@ -7,7 +7,7 @@ import { type History, INVOKE, NEMESIS } from '../../checkers/core/history/histo
 import { countOperations, measureOkPerSecond } from '../../checkers/run/stats.ts'
 import { isAnswered } from '../../checkers/shared/answered.ts'
 import { findQuantile } from '../../checkers/shared/quantiles.ts'
-import type { VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { findLateLimit } from './late.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 

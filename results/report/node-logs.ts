@@ -2,9 +2,9 @@
 
 import { basename, join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
+import type { RunRecord, VerdictRecord } from '../contracts/run.ts'
 import { readTail } from '../read-end.ts'
 import { listRegularFiles } from '../regular-file.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
 import { withFileError } from '../store.ts'
 import type { Cuts } from './cuts.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import type { VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { buildConvergenceSeries } from './node-series.ts'
 
 const verdict: VerdictRecord = {

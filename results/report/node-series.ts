@@ -6,7 +6,7 @@
 import { type History, NEMESIS, OK } from '../../checkers/core/history/history.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import { findQuiescence } from '../../checkers/shared/quiescence.ts'
-import type { VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { printableLine } from './text.ts'
 
 export interface NodeSeries {

@@ -7,7 +7,7 @@ import sequential from '../../checkers/strong-consistency/sequential/index.ts'
 import { okEvents } from '../../checkers/testing/histories.ts'
 import { requireAnomalies } from '../../checkers/testing/verdicts.ts'
 import causal from '../../checkers/weak-consistency/causal.ts'
-import type { FoundAnomaly, VerdictRecord } from '../run.ts'
+import type { FoundAnomaly, VerdictRecord } from '../contracts/run.ts'
 import { pageProofs } from './page-proofs.ts'
 import { readRunEvents } from './run-events.ts'
 

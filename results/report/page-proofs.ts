@@ -4,7 +4,7 @@
  * levels.
  */
 import type { History } from '../../checkers/core/history/history.ts'
-import type { FoundAnomaly, VerdictRecord } from '../run.ts'
+import type { FoundAnomaly, VerdictRecord } from '../contracts/run.ts'
 import { Cuts } from './cuts.ts'
 import { type Drawing, layOutProof } from './drawing.ts'
 import { buildCycleGraph, findMarkedOperation, type Graph } from './graph.ts'

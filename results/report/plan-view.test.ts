@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { schedule } from '../schedule.ts'
+import { schedule } from '../contracts/schedule.ts'
 import { buildPlanView, environment, listRunSettings } from './plan-view.ts'
 import { sampleRun } from './sample.test-helper.ts'
 

@@ -1,7 +1,7 @@
 /** Describes a run's configuration for the page: its fault schedule, settings and environment. */
 
-import type { RunRecord } from '../run.ts'
-import { describeMessageTrigger, type PlannedEpisode, type Trigger } from '../schedule.ts'
+import type { RunRecord } from '../contracts/run.ts'
+import { describeMessageTrigger, type PlannedEpisode, type Trigger } from '../contracts/schedule.ts'
 import { describeSystem } from './findings.ts'
 import { formatCount, formatValue, pluralize, printableLine } from './text.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import type { VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../contracts/run.ts'
 import { pageProofs } from './page-proofs.ts'
 import { summarizeVerdict } from './proof-context.ts'
 import { consoleReport } from './render/console.ts'

@@ -3,7 +3,7 @@
  * Markdown summary and CI annotations all use this wording.
  */
 import type { History } from '../../checkers/core/history/history.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
+import type { RunRecord, VerdictRecord } from '../contracts/run.ts'
 import { buildReportInput } from './findings.ts'
 import { headline } from './headline.ts'
 import { buildProof, type Proof } from './proof.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { History, Operation } from '../../checkers/core/history/history.ts'
-import { INVARIANT_PREFIX } from '../outcome.ts'
-import type { FoundAnomaly } from '../run.ts'
+import { INVARIANT_PREFIX } from '../contracts/outcome.ts'
+import type { FoundAnomaly } from '../contracts/run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'

@@ -1,6 +1,6 @@
 /** Sums up rules over several checkers or runs, and puts them into words. All reports use these lines. */
-import type { JudgedRule } from '../rules.ts'
-import type { FoundAnomaly, VerdictRecord } from '../run.ts'
+import type { JudgedRule } from '../contracts/rules.ts'
+import type { FoundAnomaly, VerdictRecord } from '../contracts/run.ts'
 import { formatCount, printableLine } from './text.ts'
 
 /**

@@ -5,8 +5,8 @@
 
 import { type EventInput, type History, HistoryBuilder } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import { parameterValues } from '../parameter-values.ts'
-import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
+import { parameterValues } from '../contracts/parameter-values.ts'
+import type { FoundAnomaly, RunRecord, VerdictRecord } from '../contracts/run.ts'
 
 export interface Sample {
   readonly run: RunRecord

@@ -4,7 +4,7 @@
  * `servedBy`, so that the story, the proof and the timeline name the same node.
  */
 import { type History, OK } from '../../checkers/core/history/history.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
+import type { RunRecord, VerdictRecord } from '../contracts/run.ts'
 import { isClient, parseMessageLine } from './message-lines.ts'
 import type { MessageLogChunk } from './message-pieces.ts'
 import { lowerBound } from './numbers.ts'

@@ -1,7 +1,7 @@
 /** Replays the known bugs of a system, each on the affected version and on its control. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
+import { type KnownBug, readKnownBugs } from '../../results/contracts/known-bug.ts'
 import type { Check, Context, Outcome } from './part.ts'
 import { countRunsToReproduce, describeRun, runOnce, runUntilReproduced } from './schism.ts'
 import { digest, root } from './sources.ts'

@@ -19,8 +19,8 @@ import { planRun } from '../../harness/run/plan.ts'
 import type { RunRequest } from '../../harness/run/request.ts'
 import { TestRun } from '../../harness/run/test-run.ts'
 import { containerlessSystemFields } from '../../harness/targets/containerless.ts'
-import type { Reason } from '../../results/outcome.ts'
-import type { VerdictRecord } from '../../results/run.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
+import type { VerdictRecord } from '../../results/contracts/run.ts'
 import type { CallHandler, World } from './mutants/store.ts'
 
 /** `jittered` is virtual time on which each step takes as long as on a busy host, by a seeded chance. */

@@ -1,5 +1,5 @@
 /** `--backend docker`: unmodified images in containers, in real time. */
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { type Ability, abilities, SUPERVISOR_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { type Conclusion, listErrorReasons } from '../../../results/outcome.ts'
+import { type Conclusion, listErrorReasons } from '../../../results/contracts/outcome.ts'
 import { engineAddress, openEngine } from '../shared/engine/engine.ts'
 import { removeRun } from './docker.ts'
 

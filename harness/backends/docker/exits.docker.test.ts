@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { listErrorReasons } from '../../../results/outcome.ts'
-import type { VerdictRecord } from '../../../results/run.ts'
+import { listErrorReasons } from '../../../results/contracts/outcome.ts'
+import type { VerdictRecord } from '../../../results/contracts/run.ts'
 import { baseImage } from '../shared/engine/dockerfile.ts'
 
 const bin = join(import.meta.dirname, '../../../bin/schism.mjs')

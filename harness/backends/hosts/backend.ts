@@ -1,7 +1,7 @@
 /**
  * `--hosts`: servers that already run. schism only connects clients to them, and runs the user's commands as faults.
  */
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { realEnvironment } from '../cluster.ts'

@@ -1,5 +1,5 @@
 /** `--backend programs`: the nodes of a Maelstrom program as plain processes of this host, in real time. */
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { hasSignals } from '../../base/platform.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'

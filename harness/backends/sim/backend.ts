@@ -1,5 +1,5 @@
 /** `--backend sim`: the programs of a reference system inside this process, on virtual time. */
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { type Ability, CARRIER_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'

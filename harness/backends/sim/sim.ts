@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
-import type { Schedule } from '../../../results/schedule.ts'
+import type { Schedule } from '../../../results/contracts/schedule.ts'
 import { locateLog } from '../../../results/store.ts'
 import { milliseconds, seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf, NotReady } from '../../base/errors.ts'

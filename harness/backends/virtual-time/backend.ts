@@ -1,5 +1,5 @@
 /** `--backend virtual-time`: unmodified programs and servers under the supervisor, on virtual time. */
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS, type ProbeRequest } from '../backend.ts'

@@ -1,8 +1,8 @@
 /** Creates the record of a case from its run. */
 import { stripVTControlCharacters } from 'node:util'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
+import { type Conclusion, deriveConclusion, exitCodeOf, type Reason } from '../../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { type Conclusion, deriveConclusion, exitCodeOf, type Reason } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'

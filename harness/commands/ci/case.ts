@@ -3,9 +3,9 @@
  * case is reported at once, and not after half an hour.
  */
 
-import type { BackendName } from '../../../results/backends.ts'
-import type { FindingPlan } from '../../../results/finding.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import type { BackendName } from '../../../results/contracts/backends.ts'
+import type { FindingPlan } from '../../../results/contracts/finding.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Target } from '../../backends/backend.ts'
 import type { BackendPreferences } from '../../backends/choose.ts'
 import { backends, estimateMs } from '../../backends/index.ts'

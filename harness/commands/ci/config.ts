@@ -16,8 +16,8 @@ import {
   type RunParameters,
   runParameters,
   toConfigName,
-} from '../../../results/run-parameters.ts'
-import { composeSystem, hostsSystem, programSystem } from '../../../results/user-system.ts'
+} from '../../../results/contracts/run-parameters.ts'
+import { composeSystem, hostsSystem, programSystem } from '../../../results/contracts/user-system.ts'
 import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'

@@ -1,10 +1,10 @@
 /** Creates the cases of a configuration entry: one run or hunt for each combination of its values. */
 
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { parameterNames, type RunParameters, toConfigName } from '../../../results/contracts/run-parameters.ts'
+import type { UserSystem } from '../../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import { parameterNames, type RunParameters, toConfigName } from '../../../results/run-parameters.ts'
-import type { UserSystem } from '../../../results/user-system.ts'
 import { planOnBackend, requireCompatibleBackend, toRunRequirements } from '../../backends/choose.ts'
 import { random } from '../../base/random.ts'
 import { hasReference } from '../../base/secret-references.ts'

@@ -1,7 +1,7 @@
 /** Finds and loads the configuration file: the one given, or the default in the working directory. */
 import { existsSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, resolve } from 'node:path'
-import { DEFAULT_FINDINGS } from '../../../results/finding.ts'
+import { DEFAULT_FINDINGS } from '../../../results/contracts/finding.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
 import { readJson } from '../../run/schedule/read.ts'

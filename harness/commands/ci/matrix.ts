@@ -2,11 +2,11 @@
 
 import { hostname } from 'node:os'
 import { type CaseRecord, type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
+import { INTERRUPTION, type Reason } from '../../../results/contracts/outcome.ts'
+import { storedVersions } from '../../../results/contracts/versions.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { shortenPath } from '../../../results/replay-command.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import { storedVersions } from '../../../results/versions.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
 import { version } from '../../base/version.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
 import { makeCase, makeRecord, sampleOutcomes } from '../../../results/ci/testing/sample.ts'
-import { exitCodeOf } from '../../../results/outcome.ts'
+import { exitCodeOf } from '../../../results/contracts/outcome.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { publishReports } from './reports.ts'
 

@@ -1,6 +1,6 @@
 /** Executes one case that is no hunt: a run, or the check of a finding. */
-import { type FindingStatus, locatePlan } from '../../../results/finding.ts'
-import { deriveConclusion, VALID } from '../../../results/outcome.ts'
+import { type FindingStatus, locatePlan } from '../../../results/contracts/finding.ts'
+import { deriveConclusion, VALID } from '../../../results/contracts/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
 import { withExcuses } from '../../judge/record.ts'

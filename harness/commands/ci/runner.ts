@@ -5,8 +5,8 @@
  */
 import { formatCaseLine } from '../../../results/ci/console.ts'
 import type { CaseRecord } from '../../../results/ci/record.ts'
-import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/outcome.ts'
-import { withConfidenceInterval } from '../../../results/violation-share.ts'
+import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/contracts/outcome.ts'
+import { withConfidenceInterval } from '../../../results/contracts/violation-share.ts'
 import { isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'

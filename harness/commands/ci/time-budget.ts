@@ -2,7 +2,7 @@
  * The time budget of a CI run: a case starts only if it will probably finish in time, so that reports are written
  * before the CI service stops the job. Estimates improve with the duration of finished cases.
  */
-import type { BackendName } from '../../../results/backends.ts'
+import type { BackendName } from '../../../results/contracts/backends.ts'
 import { estimateMs } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { Interrupted } from '../../base/errors.ts'

@@ -4,8 +4,8 @@
  */
 import { hostname } from 'node:os'
 import { type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
-import type { Reason } from '../../../results/outcome.ts'
-import { storedVersions } from '../../../results/versions.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
+import { storedVersions } from '../../../results/contracts/versions.ts'
 import { monotonicMs, wallTime } from '../../base/clock.ts'
 import { version } from '../../base/version.ts'
 import { openOutputFolder, writeReports } from './reports.ts'

@@ -1,8 +1,8 @@
 /** Runs the checkers on a stored run again, for the button "Check again". */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
+import type { VerdictRecord } from '../../../results/contracts/run.ts'
 import { isMissingOrEmpty } from '../../../results/regular-file.ts'
-import type { VerdictRecord } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
 import { UsageError } from '../../base/errors.ts'
 import { isRunLive } from '../../base/heartbeat.ts'

@@ -1,5 +1,5 @@
 /** Reads the records of hunts for `schism serve`. */
-import { type HuntPage, listHuntIds, readHuntPage } from '../../../results/hunt-page.ts'
+import { type HuntPage, listHuntIds, readHuntPage } from '../../../results/contracts/hunt-page.ts'
 import { KILLED } from '../../../results/report/render/hunt.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { isAtWork } from '../../base/heartbeat.ts'

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { PAGE_SILENCE_MS } from '../../../results/heartbeat.ts'
+import { PAGE_SILENCE_MS } from '../../../results/contracts/heartbeat.ts'
 import { launchChromium } from '../../../results/report/testing/chromium.ts'
 import { createTestFolder, writerIn } from '../../../results/testing/folders.ts'
 import { type SchismProcess, startSchism } from '../../testing/queue.ts'

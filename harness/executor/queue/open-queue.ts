@@ -3,9 +3,9 @@
  * machine.
  */
 import { randomBytes } from 'node:crypto'
-import type { BackendName } from '../../../results/backends.ts'
-import { testsProgram } from '../../../results/backends.ts'
-import type { SystemSpec } from '../../../results/run.ts'
+import type { BackendName } from '../../../results/contracts/backends.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { SystemSpec } from '../../../results/contracts/run.ts'
 import { backends, defaultConcurrency, findObstacle } from '../../backends/index.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'

@@ -1,5 +1,5 @@
 /** Decides which runs need `schism worker --allow-code`: those that may execute code that is not part of schism. */
-import type { RunSpec, SystemSpec } from '../../../results/run.ts'
+import type { RunSpec, SystemSpec } from '../../../results/contracts/run.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 
 export const NO_PERMISSION_MESSAGE = 'it may not run your programs, files or images; start it with --allow-code'

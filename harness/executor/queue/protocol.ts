@@ -5,8 +5,8 @@
  * are signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
  */
 import { z } from 'zod'
-import { type BackendName, backendNames } from '../../../results/backends.ts'
-import { outcomes } from '../../../results/outcome.ts'
+import { type BackendName, backendNames } from '../../../results/contracts/backends.ts'
+import { outcomes } from '../../../results/contracts/outcome.ts'
 import type { RunResult } from '../executor.ts'
 import type { RunInputs } from './inputs.ts'
 

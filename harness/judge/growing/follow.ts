@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
+import { hasReason, listErrorReasons } from '../../../results/contracts/outcome.ts'
 import { files } from '../../../results/store.ts'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
 import { findRun, type JudgeInput, type ReportMode } from '../input.ts'

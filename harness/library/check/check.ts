@@ -1,7 +1,7 @@
 /** Checks a recorded history, and fails a test unless it is valid. */
 
 import type { Anomaly } from '../../../checkers/core/checker.ts'
-import type { Reason } from '../../../results/outcome.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import { describeExcuses } from '../../../results/report/excuses.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Model, ModelCall } from '../../judge/own-model.ts'

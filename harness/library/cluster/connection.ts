@@ -2,7 +2,7 @@
  * The user's side of the channel to the owner process. It keeps the user's process alive only while a call is pending.
  */
 import type { ChildProcess } from 'node:child_process'
-import type { Reason } from '../../../results/outcome.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import { EnvironmentError, FaultWithoutEffect, NotReady, UsageError } from '../../base/errors.ts'
 import { forkHelper } from '../../base/platform.ts'
 import type { OwnerMessage, OwnerOperations } from './messages.ts'

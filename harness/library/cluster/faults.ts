@@ -3,7 +3,7 @@
  */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { PlannedFault } from '../../backends/docker/attached-limits.ts'
 import { realClock } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf, UsageError } from '../../base/errors.ts'

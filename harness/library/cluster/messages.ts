@@ -1,6 +1,6 @@
 /** The messages between a user's process and the process that owns its cluster (`owner-main.ts`). */
 import type { Evidence, Exit, Json } from '../../../checkers/shared/fault-events.ts'
-import type { Reason } from '../../../results/outcome.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import type { ContainerAddress, TunnelRoute } from '../../backends/cluster.ts'
 import type { Endpoint, HealEvidence } from './types.ts'
 

@@ -1,8 +1,8 @@
 /** Validates the user's request, then starts or attaches the cluster with the same code that runs use. */
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
+import { composeSystem, type UserSystem } from '../../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
 import type { ClusterRequest, RunningCluster } from '../../backends/cluster.ts'
 import { READY_MS } from '../../backends/cluster.ts'
 import { type AttachedCluster, attachCluster } from '../../backends/docker/attached.ts'

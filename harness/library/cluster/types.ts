@@ -1,7 +1,7 @@
 /** The public types of `schism/cluster`. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Evidence, Exit } from '../../../checkers/shared/fault-events.ts'
-import type { ComposeSystem } from '../../../results/user-system.ts'
+import type { ComposeSystem } from '../../../results/contracts/user-system.ts'
 import type { FaultPlans } from './fault-plans.ts'
 
 export type FaultName = keyof FaultPlans

@@ -13,7 +13,7 @@
  * approach follows Lincheck (Koval et al., CAV 2023).
  */
 import * as fc from 'fast-check'
-import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
+import { makeUnjudgedVerdict } from '../../../results/contracts/unjudged.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { JudgedHistory } from '../check/prepare.ts'
 import type { Recording } from '../check/read-history.ts'

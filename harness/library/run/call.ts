@@ -5,7 +5,7 @@
 import { isAbsolute } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { deriveConclusion, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
+import { deriveConclusion, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/contracts/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
 import { awaitEnd, forkHelper, killTree } from '../../base/platform.ts'

@@ -1,5 +1,5 @@
 /** The progress events of a call such as `runTest`. */
-import type { Outcome } from '../../../results/outcome.ts'
+import type { Outcome } from '../../../results/contracts/outcome.ts'
 
 /**
  * Progress of a call. Several runs may take place at the same time, and `seed` tells them apart. The simulations of a

@@ -7,7 +7,7 @@ import { callInChildProcess } from './call.ts'
 import type { HuntOptions, Path, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 import type { Result } from './result.ts'
 
-export type { Outcome, Reason } from '../../../results/outcome.ts'
+export type { Outcome, Reason } from '../../../results/contracts/outcome.ts'
 export type { RunEvent } from './events.ts'
 export type {
   CommonOptions,

@@ -3,7 +3,7 @@
  * in the executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
  */
 
-import type { Reason } from '../../../results/outcome.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { tuneV8 } from '../../base/compiler.ts'
 import { Interrupted } from '../../base/errors.ts'

@@ -1,5 +1,5 @@
 /** The options of the functions in `index.ts`. `parse-options.ts` checks them. */
-import type { EntryName, ParameterName } from '../../../results/run-parameters.ts'
+import type { EntryName, ParameterName } from '../../../results/contracts/run-parameters.ts'
 import type { Written, WrittenSystem } from '../../commands/ci/config.ts'
 import type { RunEvent } from './events.ts'
 

@@ -1,14 +1,14 @@
 /** Validates a call's options, since JavaScript callers have no type checks, and converts them for the commands. */
 import { z } from 'zod'
 import { type OptionDeclaration, type OptionValue, parseOption } from '../../../checkers/core/options.ts'
-import { omitUndefined } from '../../../results/defined.ts'
 import {
   type ParameterName,
   parameterNames,
   parseParameter,
   type RunParameters,
   toConfigName,
-} from '../../../results/run-parameters.ts'
+} from '../../../results/contracts/run-parameters.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { entrySystem, parseSettings, plugInOptions, schemaFromParser } from '../../commands/ci/config.ts'
 import { optionRanges } from '../../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'

@@ -1,8 +1,8 @@
 /** Performs a call with the commands that the command line uses, and makes its result. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { deriveConclusion } from '../../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { deriveConclusion } from '../../../results/outcome.ts'
 import { DEFAULT_STORE, files } from '../../../results/store.ts'
 import { type Batch, executeBatch } from '../../commands/batch.ts'
 import type { CommandContext } from '../../commands/execution.ts'

@@ -1,7 +1,7 @@
 /** The result of a call, and the error that carries it when the call fails. */
-import type { RunSize } from '../../../results/finding.ts'
-import { listErrorReasons, type Outcome, type Reason } from '../../../results/outcome.ts'
-import type { FoundAnomaly } from '../../../results/run.ts'
+import type { RunSize } from '../../../results/contracts/finding.ts'
+import { listErrorReasons, type Outcome, type Reason } from '../../../results/contracts/outcome.ts'
+import type { FoundAnomaly } from '../../../results/contracts/run.ts'
 import type { KeptNode } from '../../backends/cluster.ts'
 
 export interface Result {

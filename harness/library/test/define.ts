@@ -5,8 +5,8 @@
 
 import { isRecord } from '../../../checkers/core/js-values.ts'
 import { parseOption } from '../../../checkers/core/options.ts'
+import { parseParameter, type RunParameters } from '../../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
 import { asDefinition } from '../../base/define.ts'
 import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'

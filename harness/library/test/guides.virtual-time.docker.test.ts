@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listFindings } from '../../../results/finding.ts'
+import { listFindings } from '../../../results/contracts/finding.ts'
 import { createProject, readSteps, runGuideStep } from '../../testing/guide.ts'
 import { installShop } from '../../testing/shop.ts'
 

@@ -1,6 +1,6 @@
 /** How long final reads go on beyond the settling time, and at which pace. */
-import { backendTraits } from '../../../results/backends.ts'
-import type { RunSpec } from '../../../results/run.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
+import type { RunSpec } from '../../../results/contracts/run.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Generator, Patience } from '../../plugin/generator.ts'
 import { wrapStep } from './basic.ts'

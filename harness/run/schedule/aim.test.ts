@@ -1,6 +1,6 @@
 /** Faults that are aimed at events: in the injector, and by their effect on a simulated system. */
 import { expect, test } from 'vitest'
-import { type PlannedEpisode, toReplaySchedule } from '../../../results/schedule.ts'
+import { type PlannedEpisode, toReplaySchedule } from '../../../results/contracts/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { drawRun } from '../../search/hunt/draw.ts'

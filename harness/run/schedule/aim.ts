@@ -3,7 +3,7 @@
  * message.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { FiredTrigger } from '../../../results/schedule.ts'
+import type { FiredTrigger } from '../../../results/contracts/schedule.ts'
 
 export const EVENT_NODE = '$node'
 export const EVENT_PEER = '$peer'

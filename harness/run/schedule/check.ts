@@ -5,7 +5,7 @@
 
 import type { z } from 'zod'
 import { resolveFaultAlias } from '../../../results/aliases.ts'
-import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
+import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/contracts/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { runAllValidations, UsageErrors } from '../../base/input-errors.ts'
 import { findPatternProblem } from '../../base/patterns.ts'

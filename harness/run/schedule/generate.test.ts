@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { Scheduler } from '../../backends/shared/simulated/scheduler.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'

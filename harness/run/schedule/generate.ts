@@ -5,7 +5,7 @@
  * interfere with the first.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random as stream } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'

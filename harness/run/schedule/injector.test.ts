@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { episode, runSchedule } from '../../testing/schedules.ts'
 

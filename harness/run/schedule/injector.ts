@@ -7,7 +7,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { pluralize } from '../../../checkers/shared/format.ts'
-import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../results/schedule.ts'
+import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../results/contracts/schedule.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf } from '../../base/errors.ts'
 import { containsPlaceholder, EVENT_PEER } from './aim.ts'

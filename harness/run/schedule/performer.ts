@@ -3,8 +3,8 @@
  * schedule.
  */
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
+import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { type Clock, milliseconds, sleep, withDeadline } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Recorder } from '../../base/recorder.ts'

@@ -4,10 +4,10 @@
  */
 
 import { z } from 'zod'
+import { withMigration } from '../../../results/contracts/migrations.ts'
+import { executedSchedule, type Schedule, schedule, toReplaySchedule } from '../../../results/contracts/schedule.ts'
 import { refuseDeepNesting } from '../../../results/formats/rounded-numbers.ts'
-import { withMigration } from '../../../results/migrations.ts'
 import { type FileRules, readTextFile } from '../../../results/regular-file.ts'
-import { executedSchedule, type Schedule, schedule, toReplaySchedule } from '../../../results/schedule.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { describeUnreadable, UsageErrors } from '../../base/input-errors.ts'
 import { checkSchedule, formatFirstIssue, formatIssues, type ScheduleContext } from './check.ts'

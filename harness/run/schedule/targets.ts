@@ -6,7 +6,7 @@
 
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { Schedule } from '../../../results/schedule.ts'
+import type { Schedule } from '../../../results/contracts/schedule.ts'
 import { hasTriggerOfKind } from '../../backends/needs.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Schedule } from '../../../results/schedule.ts'
+import type { Schedule } from '../../../results/contracts/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { Option } from '../../plugin/options.ts'

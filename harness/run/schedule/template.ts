@@ -3,7 +3,7 @@
  * like one from a file.
  */
 
-import type { Schedule } from '../../../results/schedule.ts'
+import type { Schedule } from '../../../results/contracts/schedule.ts'
 import { requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { parseOptions } from '../../base/options.ts'

@@ -1,5 +1,5 @@
 /** Computes the earliest start of each episode before the run, to detect impossible schedules. */
-import type { PlannedEpisode, Trigger } from '../../../results/schedule.ts'
+import type { PlannedEpisode, Trigger } from '../../../results/contracts/schedule.ts'
 
 /** Rounds seconds to hundredths, for readability. */
 export const roundSeconds = (s: number): number => Math.round(s * 100) / 100

@@ -1,8 +1,8 @@
 /** Describes a system's cluster to fault planners. */
 
-import { backendTraits } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/contracts/backends.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import { readVersions } from '../../backends/shared/versions.ts'
 import { JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'

@@ -12,7 +12,7 @@ import {
   type MessageTrigger,
   type PlannedEpisode,
   type Trigger,
-} from '../../../results/schedule.ts'
+} from '../../../results/contracts/schedule.ts'
 import { compilePattern } from '../../base/patterns.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { MessageEvent } from '../../plugin/capabilities/message-events.ts'

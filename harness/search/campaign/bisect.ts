@@ -20,7 +20,7 @@ import {
   outcomeOfReason,
   type Reason,
   VALID,
-} from '../../../results/outcome.ts'
+} from '../../../results/contracts/outcome.ts'
 import {
   countRunsNeeded,
   describeNotReproduced,

@@ -13,8 +13,8 @@
  * read.
  */
 import { visitRules } from '../../../checkers/rules/visits.ts'
-import { testsProgram } from '../../../results/backends.ts'
-import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { makeSearchJob } from '../../executor/executor.ts'
 import { toBranchJob } from '../loop/search.ts'

@@ -7,11 +7,11 @@
  * variants of the plan (`evidence.ts`) and a short hunt must give evidence instead, or the result is unknown.
  */
 import type { Cause } from '../../../checkers/core/cause.ts'
-import type { FindingPlan, FindingState } from '../../../results/finding.ts'
-import { isSuspicious, listErrorReasons, type Reason } from '../../../results/outcome.ts'
+import type { FindingPlan, FindingState } from '../../../results/contracts/finding.ts'
+import { isSuspicious, listErrorReasons, type Reason } from '../../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'

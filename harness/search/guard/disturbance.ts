@@ -4,7 +4,7 @@
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A kill after which `POST /charges` is never sent is another one, although it is the same request.
  */
-import type { RunRecord, VerdictRecord } from '../../../results/run.ts'
+import type { RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'

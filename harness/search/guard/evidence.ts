@@ -9,9 +9,9 @@
  * more than a check executes.
  */
 import type { ExcuseName } from '../../../checkers/core/excuses.ts'
-import type { FindingPlan } from '../../../results/finding.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { FindingPlan } from '../../../results/contracts/finding.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { countRunsNeeded, type ViolationCount } from '../../../results/sequential-test.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'

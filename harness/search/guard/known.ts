@@ -4,7 +4,7 @@
  * does one that is only alike.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
+import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'

@@ -1,8 +1,8 @@
 /** Plans the run of a finding for code that may have changed since. */
 
 import { resolveFaultAlias } from '../../../results/aliases.ts'
-import type { FindingPlan } from '../../../results/finding.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import type { FindingPlan } from '../../../results/contracts/finding.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { planRun } from '../../run/plan.ts'
 import type { RunRequest } from '../../run/request.ts'

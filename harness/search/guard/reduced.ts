@@ -2,7 +2,7 @@
  * A large run of an application has too many requests for an experiment. If its symptom does not decide whether it has
  * the cause of an earlier violation, it is first made small.
  */
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { type CandidateOptions, reduceUntil } from '../minimize/minimize.ts'
 import type { Violation } from '../minimize/violation.ts'

@@ -5,9 +5,9 @@
  */
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'

@@ -1,8 +1,8 @@
 /** What a violation shows of its cause without another run. Each comparison is undefined if it lacks evidence. */
 import { z } from 'zod'
 import type { Cause, WrongField } from '../../../checkers/core/cause.ts'
-import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { maskIds } from '../../base/mask-ids.ts'
 import type { Violation } from '../minimize/violation.ts'

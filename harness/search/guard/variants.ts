@@ -1,7 +1,7 @@
 /** The runs with which a finding is looked for when its exact plan no longer shows it. */
-import { type RunRecord, runSpec } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { type RunRecord, runSpec } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'

@@ -1,6 +1,6 @@
 /** The conditions under which a short run can take place. None of them stops a node. */
-import { testsProgram } from '../../../results/backends.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { random } from '../../base/random.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from './knowledge.ts'

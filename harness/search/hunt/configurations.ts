@@ -5,8 +5,8 @@
  *    alone, whose lost data no peer can repair.
  * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
-import { testsProgram } from '../../../results/backends.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { RunResult } from '../../executor/executor.ts'

@@ -1,8 +1,8 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
 import { DURABILITY } from '../../../checkers/run/durability.ts'
-import { TEST_WORKLOAD } from '../../../results/application.ts'
-import { testsProgram } from '../../../results/backends.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import { TEST_WORKLOAD } from '../../../results/contracts/application.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { System } from '../../plugin/system.ts'

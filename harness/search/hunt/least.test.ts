@@ -1,8 +1,8 @@
 /** Whole hunts of made-up systems: what they must have searched to pass, and what their excuses cannot hide. */
 import { describe, expect, test } from 'vitest'
 import { testExcuse } from '../../../checkers/testing/excuses.ts'
-import { exitCodeOf } from '../../../results/outcome.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import { exitCodeOf } from '../../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'

@@ -9,8 +9,8 @@
  */
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
 import { DURABILITY } from '../../../checkers/run/durability.ts'
-import { testsHosts, testsProgram } from '../../../results/backends.ts'
-import type { Reason } from '../../../results/outcome.ts'
+import { testsHosts, testsProgram } from '../../../results/contracts/backends.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { isQuick } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'

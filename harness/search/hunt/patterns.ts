@@ -1,7 +1,7 @@
 /** The patterns of overlapping faults for hunts in the simulation. */
 import { appendTo } from '../../../checkers/core/maps.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import type { ScheduleRequest } from '../../run/schedule/generate.ts'

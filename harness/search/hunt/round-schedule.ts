@@ -3,7 +3,7 @@
  * and each round begins when the one before it has ended.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { LAST_TARGETS } from '../../run/schedule/aim.ts'
 import type { ScheduleRequest } from '../../run/schedule/generate.ts'
 import { retarget } from '../../run/schedule/targets.ts'

@@ -1,6 +1,6 @@
 /** What a hunt learns about a program, and the rounds that it plans from that. */
 import { expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Recording } from '../../plugin/recording.ts'

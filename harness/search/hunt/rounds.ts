@@ -1,6 +1,6 @@
 /** Runs that play one round after another (`deck.ts`). Most bugs of replicated systems lie in a failover. */
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { Random } from '../../plugin/random.ts'

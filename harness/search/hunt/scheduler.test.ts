@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { type Strategy, StrategyScheduler } from './scheduler.ts'
 

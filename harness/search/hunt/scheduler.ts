@@ -5,7 +5,7 @@
  * Work is counted, and never timed. So with one job, a seed gives the same runs on an idle and on a busy host, and a
  * budget only ends that sequence.
  */
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 
 /** A run that a strategy has planned. */

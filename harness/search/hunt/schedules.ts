@@ -1,6 +1,6 @@
 /** The schedules of hunts in the simulation: a pattern of faults, a background fault, and faults aimed at messages. */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import { EVENT_NODE, EVENT_PEER } from '../../run/schedule/aim.ts'
 import { limitEpisodeCounts } from '../../run/schedule/generate.ts'

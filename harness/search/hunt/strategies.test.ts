@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'

@@ -1,8 +1,8 @@
 /** The strategies of a hunt, and their shares of the work. `docs/concepts/hunts.md` explains them. */
-import { testsProgram } from '../../../results/backends.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import { type ChooserState, GUIDE_MEMORY_LENGTH } from '../../../results/contracts/hunt-memory.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { type ChooserState, GUIDE_MEMORY_LENGTH } from '../../../results/hunt-memory.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { measureSweep } from '../loop/levels.ts'

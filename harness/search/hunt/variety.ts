@@ -3,7 +3,7 @@
  * runs to try two options together. This is greedy pairwise testing (Cohen et al., AETG, 1997).
  */
 import { formatOption } from '../../../checkers/core/options.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'

@@ -3,8 +3,8 @@
  * with each excuse is executed again, with files.
  */
 import { type ExcuseName, isForFailure } from '../../../checkers/core/excuses.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { shortenPath } from '../../../results/replay-command.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import type { Executor, RunResult } from '../../executor/executor.ts'
 
 export class ExcusedRuns {

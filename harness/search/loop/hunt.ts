@@ -1,7 +1,7 @@
 /** A hunt is a search that sums up its runs, and stops at the first violation unless it is part of a campaign. */
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
+import type { Reason } from '../../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import type { Reason } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import type { HuntLevel } from '../hunt/least.ts'

@@ -1,5 +1,5 @@
 /** Arranges the cases of a hunt as tables of places against ways to fail. */
-import type { MapCell, MapTable } from '../../../results/hunt-page.ts'
+import type { MapCell, MapTable } from '../../../results/contracts/hunt-page.ts'
 import { formatCount, printableLine } from '../../../results/report/text.ts'
 import { maskSecrets } from '../../base/secrets.ts'
 import type { Attempt, MapCase } from '../sweep/agenda.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { testExcuse } from '../../../checkers/testing/excuses.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { Search } from './search.ts'
 

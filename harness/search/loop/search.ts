@@ -5,8 +5,7 @@
 
 import { rmSync } from 'node:fs'
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
-import type { BackendName } from '../../../results/backends.ts'
-import { omitUndefined } from '../../../results/defined.ts'
+import type { BackendName } from '../../../results/contracts/backends.ts'
 import {
   deriveConclusion,
   hasReason,
@@ -14,8 +13,9 @@ import {
   isSuspicious,
   outcomeOfReason,
   type Reason,
-} from '../../../results/outcome.ts'
-import type { RunRecord } from '../../../results/run.ts'
+} from '../../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'

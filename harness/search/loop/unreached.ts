@@ -5,8 +5,9 @@
  * Every run measures Go, because that changes none of its steps. Measuring Node does, and could hide a violation. So
  * the hunt repeats some of its runs afterwards, only to measure them.
  */
+
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import type { ExecutedCodeInfo } from '../../backends/controls.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { type Executor, makeSearchJob } from '../../executor/executor.ts'

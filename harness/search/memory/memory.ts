@@ -8,10 +8,10 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { type ChooserState, type HuntOrder, huntOrder } from '../../../results/contracts/hunt-memory.ts'
+import { withMigration } from '../../../results/contracts/migrations.ts'
+import { isSuspicious } from '../../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { type ChooserState, type HuntOrder, huntOrder } from '../../../results/hunt-memory.ts'
-import { withMigration } from '../../../results/migrations.ts'
-import { isSuspicious } from '../../../results/outcome.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { claimFolder, storeFolders, writeAtomically } from '../../../results/store.ts'

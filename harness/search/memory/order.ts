@@ -1,5 +1,5 @@
 /** Which cases of a systematic search a hunt takes, and which first. */
-import type { HuntOrder } from '../../../results/hunt-memory.ts'
+import type { HuntOrder } from '../../../results/contracts/hunt-memory.ts'
 import { computeDigest } from '../../base/digest.ts'
 import type { ChooserOptions } from '../hunt/strategies.ts'
 import { type SweepPolicy, type Task, toGoalKey } from '../sweep/agenda.ts'

@@ -1,9 +1,9 @@
 /** Tries a finding from virtual time under other conditions, so that the report can say what it depends on. */
 
-import { testsProgram } from '../../../results/backends.ts'
-import { listErrorReasons } from '../../../results/outcome.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import type { ExecutedSchedule, PlannedEpisode } from '../../../results/schedule.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import { listErrorReasons } from '../../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { ExecutedSchedule, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import type { Executor } from '../../executor/executor.ts'
 import { withSeeds } from '../../executor/reproduction.ts'

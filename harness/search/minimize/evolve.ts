@@ -12,9 +12,9 @@
  * The search ends when a run is small or time runs out. It is modelled on the Moran process (Moran, "Random processes
  * in genetics", 1958).
  */
-import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
-import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
+import type { PlannedCall, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { random } from '../../base/random.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'

@@ -3,8 +3,8 @@
  * time. The smallest candidates come first, because they run fastest and gain the most.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import type { CandidateGenerator, Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   findProofCalls,

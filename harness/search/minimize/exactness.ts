@@ -4,8 +4,8 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { describeMachine } from '../../../results/machine.ts'
-import { listErrorReasons } from '../../../results/outcome.ts'
+import { describeMachine } from '../../../results/contracts/machine.ts'
+import { listErrorReasons } from '../../../results/contracts/outcome.ts'
 import { TRACE_FILE } from '../../../results/store.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
 import { describeDivergence } from './divergence.ts'

@@ -5,9 +5,9 @@
  * leader is cut off with an uncommitted write, five other faults happen to keep it from catching up, and then it
  * restarts. Each of the five is needed, yet none matters: a partition that lasts until the restart has the same effect.
  */
-import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
-import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
+import type { PlannedCall, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import {

@@ -1,7 +1,7 @@
 /** A missing effect is minimized without the extra wait, and never into a run that is only late. */
 import { expect, test } from 'vitest'
 import { WAITED_STAT } from '../../../checkers/run/settling.ts'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { minimizeHastily } from './hasty.ts'
 import { type CandidateRunner, Minimizer, type MinimizerOptions } from './minimizer.ts'
 import type { Violation } from './violation.ts'

@@ -1,5 +1,5 @@
 /** Keeps the triggers that wait for another episode valid when the minimizer removes episodes. */
-import type { PlannedEpisode, Trigger } from '../../../results/schedule.ts'
+import type { PlannedEpisode, Trigger } from '../../../results/contracts/schedule.ts'
 import { findAwaitedEpisode } from '../../run/schedule/times.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { INTERRUPTION } from '../../../results/outcome.ts'
+import { INTERRUPTION } from '../../../results/contracts/outcome.ts'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'

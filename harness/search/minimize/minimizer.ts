@@ -5,8 +5,8 @@
  * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`,
  * `exact-passes.ts` and `real-time-passes.ts`.
  */
-import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Violation } from './violation.ts'

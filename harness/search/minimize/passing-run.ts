@@ -1,9 +1,9 @@
 /** Finds the run that is nearest to a finding and has no violation. Reports show where the two part. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { VACUOUS } from '../../../results/report/findings.ts'
 import { MESSAGE_LOG, OMITTED_EPISODE } from '../../../results/report/message-lines.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
 import { formatMessageLine } from '../../backends/shared/message-log.ts'
 import type { Executor } from '../../executor/executor.ts'

@@ -3,7 +3,7 @@
  * each of two rounds, and is kept if it shows the anomaly.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import type { MinimizerPass, MinimizerStrategy, Reduction } from './minimizer.ts'
 import { withCalls, withEpisodes } from './reductions.ts'

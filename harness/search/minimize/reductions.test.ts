@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
-import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { planRun } from '../../run/plan.ts'
 import {

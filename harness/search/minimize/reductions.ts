@@ -5,15 +5,15 @@
 
 import { formatOption } from '../../../checkers/core/options.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import { chooseClientNode } from '../../../results/run-parameters.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { chooseClientNode } from '../../../results/contracts/run-parameters.ts'
 import {
   type ExecutedSchedule,
   fitAimedEpisodes,
   type PlannedCall,
   type PlannedEpisode,
   toPlannedCall,
-} from '../../../results/schedule.ts'
+} from '../../../results/contracts/schedule.ts'
 import { readDeclaredOptions } from '../../base/options.ts'
 import type { EpisodeTimes } from '../../judge/activity.ts'
 import type { Random } from '../../plugin/random.ts'

@@ -3,8 +3,8 @@
  * targets, shorter faults, less waiting. Each candidate gets several seeds. If the run is still large after delta
  * debugging, `evolve.ts` goes on with random variants.
  */
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import { random } from '../../base/random.ts'
 import { generateMutations, minimizeByMutation } from './evolve.ts'
 import { sampleSmallerRun } from './excerpts.ts'

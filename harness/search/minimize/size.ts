@@ -1,5 +1,5 @@
 /** Measures the size of a run: its operations, fault episodes, nodes and clients. */
-import type { RunSize } from '../../../results/finding.ts'
+import type { RunSize } from '../../../results/contracts/finding.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { Violation } from './violation.ts'
 

@@ -1,6 +1,6 @@
 /** Other runs of a hunt, from which the minimizer may get a shorter start than from the first violation. */
-import type { RunRecord } from '../../../results/run.ts'
-import { MAX_SEED } from '../../../results/run-parameters.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 

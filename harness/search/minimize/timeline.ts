@@ -3,9 +3,9 @@
  * that is down waits five seconds for evidence, and delays all later episodes. Calls are not delayed, so a cut by
  * planned times would separate the faults from the calls that raced with them.
  */
-import type { RunRecord } from '../../../results/run.ts'
-import { chooseClientNode } from '../../../results/run-parameters.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { chooseClientNode } from '../../../results/contracts/run-parameters.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import { roundToTenthMs, withCalls, withEpisodes } from './reductions.ts'
 import type { Violation } from './violation.ts'

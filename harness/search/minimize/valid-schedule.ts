@@ -1,5 +1,5 @@
 /** Tells whether a changed run can still be executed. */
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'

@@ -1,6 +1,6 @@
 /** A run that violates its model, with the data that the minimizer needs to vary it. */
-import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
-import type { ExecutedSchedule } from '../../../results/schedule.ts'
+import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
+import type { ExecutedSchedule } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { RecordedCall } from '../../judge/activity.ts'
 

@@ -11,7 +11,7 @@
  *
  * Cost: about log2(run length / `PRECISION_S`) batches to bisect, and at most `MAX_BATCHES` batches in total.
  */
-import { type BranchMoment, findDecisiveInterval } from '../../../results/branches.ts'
+import { type BranchMoment, findDecisiveInterval } from '../../../results/contracts/branches.ts'
 import type { ViolationCount } from '../../../results/sequential-test.ts'
 
 export interface BranchOptions {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../../results/archive/documents.ts'
-import { describeBranches, findDecisiveInterval } from '../../../results/branches.ts'
+import { describeBranches, findDecisiveInterval } from '../../../results/contracts/branches.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { random } from '../../base/random.ts'
 import { commandIn } from '../../testing/command.ts'

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { describeDefault } from '../../../checkers/core/options.ts'
-import type { RunSpec } from '../../../results/run.ts'
+import type { RunSpec } from '../../../results/contracts/run.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 
 const root = join(import.meta.dirname, '../../..')

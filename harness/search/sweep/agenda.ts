@@ -1,6 +1,6 @@
 /** The runs that a systematic search has yet to make, and what it has covered. */
-import type { Mark } from '../../../results/hunt-page.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { Mark } from '../../../results/contracts/hunt-page.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { CallChoices, Json } from '../../../checkers/shared/fault-events.ts'
-import { toPlannedCall } from '../../../results/schedule.ts'
+import { toPlannedCall } from '../../../results/contracts/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { RunRecorder } from '../../executor/run-recorder.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'

@@ -13,9 +13,9 @@
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
  * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
-import { testsProgram } from '../../../results/backends.ts'
-import type { RunRecord } from '../../../results/run.ts'
-import { toPlannedCall } from '../../../results/schedule.ts'
+import { testsProgram } from '../../../results/contracts/backends.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import { toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { isStore, planWorkload } from '../../judge/plan-workload.ts'
 import type { Recording } from '../../plugin/recording.ts'

@@ -1,5 +1,5 @@
 /** The runs in which other calls go on while one stands at a point. */
-import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import { type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, RecordedOperation, Recording } from '../../plugin/recording.ts'
 import { SweepQueue, type Task } from './agenda.ts'

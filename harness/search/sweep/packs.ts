@@ -6,8 +6,8 @@
  * refused that succeeds there. Otherwise it runs again, later as the first of a pack, and in the end alone.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, RecordedMark, Recording, Timed } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'

@@ -1,7 +1,7 @@
 /** Compares the calls of a run by their keys, values and origins. It knows no workload. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 
 /** A number or a text inside a value. `field` is the name of the nearest field around it. */
 interface Leaf {

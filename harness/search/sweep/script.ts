@@ -1,5 +1,10 @@
 /** Turns a set of calls and some episodes into the schedule of a small run. */
-import { type PlannedCall, type PlannedEpisode, type Schedule, toPlannedCall } from '../../../results/schedule.ts'
+import {
+  type PlannedCall,
+  type PlannedEpisode,
+  type Schedule,
+  toPlannedCall,
+} from '../../../results/contracts/schedule.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CoverageGoal } from './agenda.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { PlannedCall } from '../../../results/schedule.ts'
+import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import type { Branch } from './script.ts'
 import { writeAfterRecovery } from './stores.ts'
 

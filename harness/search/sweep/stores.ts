@@ -1,6 +1,6 @@
 /** The two runs that each crash state of a storage engine gets. */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { CrashState } from '../../plugin/capabilities/disks.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Branch, findEndOfFaults, GAP_S, type Script } from './script.ts'

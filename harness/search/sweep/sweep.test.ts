@@ -1,6 +1,6 @@
 /** The systematic search with the real faults, on a made-up worker whose requests a function lists. */
 import { expect, test } from 'vitest'
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'

@@ -2,8 +2,9 @@
  * The systematic search of a hunt on virtual time. It lets an `Explorer` search each sampled configuration. All
  * their runs wait in one agenda, level by level, and the likeliest come first.
  */
+
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { pluralize } from '../../../results/report/text.ts'
-import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'

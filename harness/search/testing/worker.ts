@@ -1,5 +1,5 @@
 /** A made-up worker for tests of searches. Each call sends some requests, and the real faults list their points. */
-import type { RunRecord } from '../../../results/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import type { Job, RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import type { RunParameters } from '../../../results/run-parameters.ts'
+import type { RunParameters } from '../../../results/contracts/run-parameters.ts'
 import { EMPTY_SDK_FILE, TEMPLATE_SDK_FILE } from '../../backends/shared/assertions/sdk-records.ts'
 import { SDK_VARIABLE } from '../../backends/shared/node/sdk-writer.ts'
 import type { NodeSpec } from '../../plugin/container.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { HuntPage } from '../../hunt-page.ts'
+import type { HuntPage } from '../../contracts/hunt-page.ts'
 import { renderHuntPage } from './hunt.ts'
 
 test('no text of the tested system becomes markup on the page of a hunt', async () => {

@@ -1,6 +1,6 @@
 /** Renders the page of a hunt as one HTML file. */
 
-import { PAGE_SILENCE_MS } from '../../heartbeat.ts'
+import { PAGE_SILENCE_MS } from '../../contracts/heartbeat.ts'
 import {
   type HuntPage,
   type MapCell,
@@ -8,7 +8,7 @@ import {
   type Mark,
   marks,
   type UnminimizedViolation,
-} from '../../hunt-page.ts'
+} from '../../contracts/hunt-page.ts'
 import { files } from '../../store.ts'
 import { describeExcuses } from '../excuses.ts'
 import { pageFiles } from '../page-files.ts'

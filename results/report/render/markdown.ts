@@ -3,7 +3,7 @@
  * code blocks.
  */
 import { stripVTControlCharacters } from 'node:util'
-import type { RunRecord } from '../../run.ts'
+import type { RunRecord } from '../../contracts/run.ts'
 import { buildReportInput, describeSystem } from '../findings.ts'
 import { findMarkedOperation } from '../graph.ts'
 import { formatPromise, headline } from '../headline.ts'

@@ -4,9 +4,9 @@
  */
 import type { History } from '../../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../../checkers/strong-consistency/linearizable/longest-prefix.ts'
-import { backendTraits } from '../../backends.ts'
-import { type BranchesRecord, describeBranches } from '../../branches.ts'
-import type { RunRecord, VerdictRecord } from '../../run.ts'
+import { backendTraits } from '../../contracts/backends.ts'
+import { type BranchesRecord, describeBranches } from '../../contracts/branches.ts'
+import type { RunRecord, VerdictRecord } from '../../contracts/run.ts'
 import { nameRun } from '../advice.ts'
 import { Cuts } from '../cuts.ts'
 import { groupErrors } from '../errors.ts'

@@ -2,7 +2,7 @@
  * The parts of pages that are rendered once, as text: those of hunts and of CI jobs. Every text is escaped, because it
  * may come from the tested system, and the Content-Security-Policy allows only the page's own style and script.
  */
-import type { Outcome } from '../../outcome.ts'
+import type { Outcome } from '../../contracts/outcome.ts'
 import { checkInlineCode, contentPolicy, htmlPage } from '../html-page.ts'
 import type { PageFiles } from '../page-build.ts'
 import { printableLine } from '../text.ts'

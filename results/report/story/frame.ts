@@ -1,5 +1,5 @@
 /** The rows of a story that come from the history: calls, faults, changes of leader and a crash. */
-import type { FoundAnomaly } from '../../run.ts'
+import type { FoundAnomaly } from '../../contracts/run.ts'
 import type { OperationView } from '../proof.ts'
 import type { FaultView, LeaderChange } from '../run-events.ts'
 import { formatDuration, formatList, formatSeconds, printableLine } from '../text.ts'

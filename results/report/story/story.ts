@@ -4,7 +4,7 @@
  */
 import type { History, Operation } from '../../../checkers/core/history/history.ts'
 import { findPhaseStart } from '../../../checkers/run/phases.ts'
-import type { FoundAnomaly } from '../../run.ts'
+import type { FoundAnomaly } from '../../contracts/run.ts'
 import type { ReportInput } from '../findings.ts'
 import { findMarkedOperation } from '../graph.ts'
 import type { NodeLog, Span } from '../log-excerpt.ts'

@@ -1,6 +1,6 @@
 /** The values of a proof, and where other texts mention them. */
 import type { Operation } from '../../../checkers/core/history/history.ts'
-import type { FoundAnomaly } from '../../run.ts'
+import type { FoundAnomaly } from '../../contracts/run.ts'
 import { dropCutWord, printableLine } from '../text.ts'
 
 const WORD = /\w+(?:[-.]\w+)*/g

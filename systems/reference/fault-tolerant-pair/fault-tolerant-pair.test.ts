@@ -3,7 +3,7 @@ import { ignoredAssertions } from '../../../harness/backends/shared/node/asserti
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Body } from '../../../harness/index.ts'
 import { drawRun, huntFactory, listInvalidRuns, simulateRun, simulateSeed } from '../../../harness/testing/trials.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Bug } from './bugs.ts'
 import { SharedStorage } from './shared-storage.ts'
 

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FailedAssertion, Observation } from '../../../../checkers/shared/fault-events.ts'
-import { ASSERTIONS_FILE, type ExpectedAssertion } from '../../../../results/assertions.ts'
+import { ASSERTIONS_FILE, type ExpectedAssertion } from '../../../../results/contracts/assertions.ts'
 import { sanitizeText } from '../../../base/foreign-text.ts'
 import type { RunningCluster } from '../../cluster.ts'
 

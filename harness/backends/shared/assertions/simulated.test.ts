@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
-import { readExpectedAssertions } from '../../../../results/assertions.ts'
+import { readExpectedAssertions } from '../../../../results/contracts/assertions.ts'
 import { createTestFolder } from '../../../../results/testing/folders.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from './log.ts'

@@ -20,7 +20,7 @@ import {
 import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
-import { listSubfolders } from '../../../../results/finding.ts'
+import { listSubfolders } from '../../../../results/contracts/finding.ts'
 import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
 import { findLiveness, identifyOwnController } from '../../../base/controller.ts'

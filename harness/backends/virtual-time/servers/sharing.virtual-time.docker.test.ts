@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
-import type { RunSpec } from '../../../../results/run.ts'
+import type { RunSpec } from '../../../../results/contracts/run.ts'
 import { pathInPackage } from '../../../base/version.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../../judge/limits.ts'
 

@@ -1,6 +1,6 @@
 /** Cases and results for tests of how cases are run. */
-import type { ReasonCode } from '../../../../results/outcome.ts'
-import type { RunRecord } from '../../../../results/run.ts'
+import type { ReasonCode } from '../../../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../../../results/contracts/run.ts'
 import { loadCatalog } from '../../../base/catalog.ts'
 import type { RunResult } from '../../../executor/executor.ts'
 import { makeVerdictRecord, withReasons } from '../../../judge/record.ts'

@@ -3,7 +3,7 @@
  */
 import { useEffect, useState } from 'preact/hooks'
 import type { RunRow } from '../../../../results/archive/row.ts'
-import type { RunRecord, VerdictRecord } from '../../../../results/run.ts'
+import type { RunRecord, VerdictRecord } from '../../../../results/contracts/run.ts'
 import type { RunFile } from '../run-files.ts'
 
 export interface RunDetails {

@@ -1,7 +1,7 @@
 /** One run: its settings, its verdict or its progress, and its files. */
 
 import { useState } from 'preact/hooks'
-import { listErrorReasons } from '../../../../results/outcome.ts'
+import { listErrorReasons } from '../../../../results/contracts/outcome.ts'
 import { FactList, LineList } from '../../../../results/report/page/elements.tsx'
 import { formatCount, pluralize } from '../../../../results/report/text.ts'
 import { type RunDetails, request, useRequest } from './api.ts'

@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto'
 import type { HistoryEvent } from '../../../../checkers/core/history/history.ts'
 import type { FaultRecord } from '../../../../checkers/shared/fault-events.ts'
-import type { ExecutedEpisode } from '../../../../results/schedule.ts'
+import type { ExecutedEpisode } from '../../../../results/contracts/schedule.ts'
 import type { RunningCluster } from '../../../backends/cluster.ts'
 import { dockerCluster } from '../../../backends/docker/docker.ts'
 import { listLeftovers } from '../../../backends/docker/testing/toy-cluster.ts'

@@ -3,7 +3,7 @@
  * zod.
  */
 import { z } from 'zod'
-import { describeValidValues, type OptionDeclaration, type OptionValue } from '../checkers/core/options.ts'
+import { describeValidValues, type OptionDeclaration, type OptionValue } from '../../checkers/core/options.ts'
 import { backendNames } from './backends.ts'
 import {
   isStartDate,

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { z } from 'zod'
-import { readRegularFile } from './regular-file.ts'
+import { readRegularFile } from '../regular-file.ts'
 
 export const ASSERTIONS_FILE = 'assertions.json'
 

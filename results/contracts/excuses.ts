@@ -1,6 +1,6 @@
 /** The excuses that a run, a hunt or a case of CI has used, as they are stored and printed. */
 import { z } from 'zod'
-import { type ExcuseName, excuses } from '../checkers/core/excuses.ts'
+import { type ExcuseName, excuses } from '../../checkers/core/excuses.ts'
 
 export const usedExcuses = z
   .array(

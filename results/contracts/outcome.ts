@@ -2,7 +2,7 @@
  * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions,
  * and only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
  */
-import { suspiciousCodes, unknownCodes } from '../checkers/core/checker.ts'
+import { suspiciousCodes, unknownCodes } from '../../checkers/core/checker.ts'
 
 /** All outcomes, worst first. A violation ranks worst, so that a later error or interrupt cannot hide it. */
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const

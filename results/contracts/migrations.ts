@@ -1,9 +1,9 @@
 /** Brings a stored file of an earlier version into today's shape. No other code knows the earlier shapes. */
 
 import { z } from 'zod'
-import { type Cause, compareAmounts, toFieldPath } from '../checkers/core/cause.ts'
-import { resolveBackendAlias } from './aliases.ts'
-import { omitUndefined } from './defined.ts'
+import { type Cause, compareAmounts, toFieldPath } from '../../checkers/core/cause.ts'
+import { resolveBackendAlias } from '../aliases.ts'
+import { omitUndefined } from '../defined.ts'
 import { type Format, storedVersions } from './versions.ts'
 
 type Fields = Readonly<Record<string, unknown>>

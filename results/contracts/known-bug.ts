@@ -6,13 +6,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { resolveBackendAlias } from './aliases.ts'
+import { resolveBackendAlias } from '../aliases.ts'
+import { omitUndefined } from '../defined.ts'
+import { decodeText } from '../utf8.ts'
 import { type BackendName, backendTraits } from './backends.ts'
-import { omitUndefined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
 import type { RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
-import { decodeText } from './utf8.ts'
 
 /** The results of several runs against one version. */
 export const versionResult = z.strictObject({

@@ -1,7 +1,7 @@
 /** The results of `schism replay --branch`, and what follows from them. */
 
 import { z } from 'zod'
-import { countRunsNeeded, ERROR_RATE } from './sequential-test.ts'
+import { countRunsNeeded, ERROR_RATE } from '../sequential-test.ts'
 import { storedVersions } from './versions.ts'
 
 /**

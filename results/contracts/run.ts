@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod'
-import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
-import type { verdictRecord } from './archive/verdict.ts'
+import type { Witness } from '../../checkers/strong-consistency/linearizable/witness.ts'
+import type { verdictRecord } from '../archive/verdict.ts'
 import { backendNames } from './backends.ts'
 import { parameterValues } from './parameter-values.ts'
 import { schedule } from './schedule.ts'

@@ -6,12 +6,12 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { readJson } from './archive/read-json.ts'
+import { readJson } from '../archive/read-json.ts'
+import { storeFolders, withFileError } from '../store.ts'
 import { usedExcuses } from './excuses.ts'
 import { withMigration } from './migrations.ts'
 import { outcomes } from './outcome.ts'
 import { judgedRule } from './rules.ts'
-import { storeFolders, withFileError } from './store.ts'
 import { storedVersions } from './versions.ts'
 
 const count = z.int().nonnegative()

@@ -7,11 +7,11 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
+import { FINDING_PLAN_FILE, files, isFileOfRun } from '../store.ts'
 import { causeSchema } from './cause.ts'
 import { machine } from './machine.ts'
 import { withMigration } from './migrations.ts'
 import { runSpec } from './run.ts'
-import { FINDING_PLAN_FILE, files, isFileOfRun } from './store.ts'
 import { storedVersions } from './versions.ts'
 
 const count = z.number().int().nonnegative()

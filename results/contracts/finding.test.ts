@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { relativePath } from '../platform.ts'
+import { createTestFolder } from '../testing/folders.ts'
 import { listFindings } from './finding.ts'
-import { relativePath } from './platform.ts'
-import { createTestFolder } from './testing/folders.ts'
 
 test.each([
   ['a/b/plan.json a/b/verdict.json a/b/hunt.json a/c.json a/correct.json', 'a/b a/c.json'],

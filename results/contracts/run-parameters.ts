@@ -6,7 +6,7 @@
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */
 
-import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
+import { type OptionDeclaration, type OptionValue, parseOption } from '../../checkers/core/options.ts'
 import type { BackendName } from './backends.ts'
 
 export const MAX_SEED = 2 ** 31 - 1

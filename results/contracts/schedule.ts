@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import type { Evidence, Json } from '../checkers/shared/fault-events.ts'
+import type { Evidence, Json } from '../../checkers/shared/fault-events.ts'
 import { storedVersions } from './versions.ts'
 
 const json: z.ZodType<Json> = z.json()

@@ -1,6 +1,6 @@
 /** The share of runs with a violation, with a confidence interval. */
 import { z } from 'zod'
-import type { ViolationCount } from './sequential-test.ts'
+import type { ViolationCount } from '../sequential-test.ts'
 
 export const violationRateSchema = z.object({
   violations: z.int().nonnegative(),
