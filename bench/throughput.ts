@@ -23,11 +23,11 @@ import { type Execution, Workbench } from './hunting/workbench.ts'
 const sqlite: Project = { name: 'sqlite', source: 'examples/storage', install: async () => {} }
 const ladybug: Project = {
   name: 'ladybug',
-  source: 'corpus/discoveries/ladybug',
+  source: 'discoveries/ladybug',
   async install(cwd) {
     const store = join(cwd, 'store.mjs')
     cpSync(pathInPackage('examples/storage/serve.mjs'), join(cwd, 'serve.mjs'))
-    writeFileSync(store, readFileSync(store, 'utf8').replace('../../../examples/storage', '.'))
+    writeFileSync(store, readFileSync(store, 'utf8').replace('../../examples/storage', '.'))
     await execa('npm', ['remove', 'schism', '--no-audit'], { cwd })
   },
 }

@@ -18,7 +18,7 @@ const runTest = (words: string) =>
     env: { NO_COLOR: '1' },
   })
 
-/** Cancellations could meet bugs of pg-boss and of BullMQ on PostgreSQL (docs/discoveries/). */
+/** Cancellations could meet bugs of pg-boss and of BullMQ on PostgreSQL (discoveries/). */
 const JOBS = '--nodes 1 --rate 20 --concurrency 2 -o cancels=0'
 const LOCKS = '--concurrency 3 -o hold-ms=2500'
 

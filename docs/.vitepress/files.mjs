@@ -95,6 +95,7 @@ export const listAnchors = (text) => {
 
 export const projectPages = [
   { text: 'README', path: 'README.md' },
+  { text: 'Discoveries', path: 'discoveries/README.md' },
   { text: 'Changelog', path: 'CHANGELOG.md' },
   { text: 'Contributing', path: 'CONTRIBUTING.md' },
   { text: 'Security', path: 'SECURITY.md' },

@@ -9,7 +9,6 @@ export const kinds = [
   { folder: 'guides', text: 'Guides' },
   { folder: 'concepts', text: 'Concepts' },
   { folder: 'reference', text: 'Reference' },
-  { folder: 'discoveries', text: 'Discoveries' },
 ]
 
 /** @returns {{ group: string | undefined, text: string, path: string }[]} */

@@ -1,4 +1,4 @@
-/** Runs the commands on the pages in corpus/discoveries/, and expects the bugs that the pages describe. */
+/** Runs the commands on the pages in discoveries/, and expects the bugs that the pages describe. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
@@ -57,7 +57,7 @@ export const parseCommands = (page: string): readonly Command[] =>
     return { system: argv[1]!, argv, seed, runs, plan: read('plan') }
   })
 
-const folder = join(root, 'corpus/discoveries')
+const folder = join(root, 'discoveries')
 
 /**
  * The text of each discovery's page, by its name. The name of `rq/scheduled-job-lost.md` is `rq-scheduled-job-lost`.
@@ -67,7 +67,7 @@ export const discoveryPages: ReadonlyMap<string, string> = new Map(
     .flatMap((entry) =>
       entry.isDirectory() ? readdirSync(join(folder, entry.name)).map((file) => `${entry.name}/${file}`) : entry.name,
     )
-    .filter((file) => file.endsWith('.md'))
+    .filter((file) => file.endsWith('.md') && file !== 'README.md')
     .map((file) => [basename(file.replace('/', '-'), '.md'), readFileSync(join(folder, file), 'utf8')]),
 )
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { judgeReplay, parseReplay } from './other-projects.ts'
 
-const SCRIPT = 'cd corpus/discoveries/store\nnpm install\nnpx schism replay lost-write\n'
+const SCRIPT = 'cd discoveries/store\nnpm install\nnpx schism replay lost-write\n'
 const PAGE = ['```sh', `${SCRIPT}\`\`\``, '', '```text', 'read 1 at … although 2 was written', '```']
 const replay = parseReplay(PAGE.join('\n'))!
 
 test('a page gives the folder, the commands and the quoted output of its replay', () => {
   expect(replay).toEqual({
-    folder: 'corpus/discoveries/store',
+    folder: 'discoveries/store',
     script: SCRIPT,
     quotes: ['read 1 at', 'although 2 was written'],
   })

@@ -1,5 +1,5 @@
 /**
- * Replays the discoveries in projects that schism does not ship. Such a project has a folder in corpus/discoveries/.
+ * Replays the discoveries in projects that schism does not ship. Such a project has a folder in discoveries/.
  * The page of each discovery gives the commands that replay its finding, and quotes their output.
  */
 import { readdirSync } from 'node:fs'
@@ -26,8 +26,7 @@ const unwrap = (text: string): string => text.replaceAll(/\s+/g, ' ').trim()
 
 /** Finds the commands that enter a project's folder, and the output after them. There, `…` stands for any text. */
 export const parseReplay = (page: string): Replay | undefined => {
-  const [, script, folder, output] =
-    /```sh\n(cd (corpus\/discoveries\/\S+)\n.*?)```.*?```text\n(.*?)```/s.exec(page) ?? []
+  const [, script, folder, output] = /```sh\n(cd (discoveries\/\S+)\n.*?)```.*?```text\n(.*?)```/s.exec(page) ?? []
   if (!script || !folder || !output) return undefined
   return { folder, script, quotes: output.split(/[\n…]/).map(unwrap).filter(Boolean) }
 }

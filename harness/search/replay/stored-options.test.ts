@@ -12,7 +12,7 @@ import { loadCatalog } from '../../base/catalog.ts'
 const root = join(import.meta.dirname, '../../..')
 const catalog = await loadCatalog()
 
-const stored = ['corpus', 'examples', 'systems']
+const stored = ['corpus', 'discoveries', 'examples', 'systems']
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
   )

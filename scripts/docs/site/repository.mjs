@@ -42,7 +42,7 @@ const showFolder = (folder) => {
 
 const toPage = (path) => {
   const isMarkdown = path.endsWith('.md')
-  const isSearched = ['CONTRIBUTING.md', 'SECURITY.md'].includes(path)
+  const isSearched = ['CONTRIBUTING.md', 'SECURITY.md', 'discoveries/README.md'].includes(path)
   const header = `---\nsource: ${path}\nsearch: ${isSearched}\nprev: false\nnext: false\n---\n\n`
   if (isMarkdown) return header + read(path)
   return `${header}# \`${path}\`\n\n${isFolder(path) ? showFolder(path) : showFile(path)}\n`
