@@ -1,5 +1,6 @@
 /** Faults: how they are planned, injected, verified and healed. */
 import type { z } from 'zod'
+import type { FaultEffects } from '../../checkers/shared/fault-effects.ts'
 import type { Evidence, FaultHarm, Json } from '../../checkers/shared/fault-events.ts'
 import type { Ability, CapabilityFor } from './capabilities/abilities.ts'
 import type { Cluster, ClusterWith } from './cluster.ts'
@@ -31,6 +32,12 @@ export type FaultPlace =
   | { readonly name: string; readonly targets: string | readonly string[] }
   | { readonly from: string; readonly to: string; readonly isOneWay: boolean }
 
+/** Each effect is a constant, or a function of the plan that returns undefined for plans without the effect. */
+export type DeclaredEffects<P extends Json> = {
+  // The type of a method, so that a `Fault<P>` is still a `Fault`.
+  readonly [E in Exclude<keyof FaultEffects, 'onlyDelays'>]?: FaultEffects[E] | { of(plan: P): FaultEffects[E] }['of']
+}
+
 /**
  * A fault. `P` is its plan: plain JSON, generated from the seed before the run, recorded and replayable. `D`
  * describes what an injection actually did.
@@ -38,6 +45,8 @@ export type FaultPlace =
 export interface Fault<P extends Json = Json, D extends Json = Json> {
   /** One line for `schism list`. */
   readonly summary: string
+  /** Other names that users may give. Results show only the fault's own name. */
+  readonly aliases?: readonly string[]
   /** Validates a plan from a file. */
   readonly schema: z.ZodType<P>
   /**
@@ -61,6 +70,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * during this fault has crashed.
    */
   readonly harm?: FaultHarm
+  /** What the fault does, such as a power failure. Hunts, checkers and reports read this, and never its name. */
+  readonly effects?: DeclaredEffects<NoInfer<P>>
   /** Set if the fault holds something back until it is healed, and loses nothing. */
   readonly onlyDelays?: true
   /**

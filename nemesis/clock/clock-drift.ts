@@ -18,6 +18,7 @@ export default defineClockFault({
     ppm: nonZeroNumberSchema(900_000),
   }),
   evidence: 'the speed of every process’s clock, measured over a third of a second',
+  effects: { clockShiftMs: 0 },
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'minority'),
     ppm: random.pick([-1, 1]) * random.pick(nth === 0 ? [100_000] : [500_000, 50_000, 5_000, 500]),

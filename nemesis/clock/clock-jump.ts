@@ -22,12 +22,14 @@ const sizesMs = [
 export default defineClockFault({
   kind: 'jump',
   summary: 'sets clocks forward or back, by milliseconds to days',
+  aliases: ['clock-skew'],
   schema: z.strictObject({
     ...clockPlanFields,
     /** A positive value moves the clock forward. */
     ms: nonZeroNumberSchema(10 * YEAR_MS),
   }),
   evidence: 'the clock of every process, and the time that the system reports, within 5 ms',
+  effects: { clockShiftMs: ({ ms }) => ms },
   plan: (topology, random, nth) => ({
     targets: pickTargets(topology, random, nth),
     ms: random.pick([-1, 1]) * random.pick(nth < 2 ? sizesMs[0] : random.pick(sizesMs)),

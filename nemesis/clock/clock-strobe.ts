@@ -22,6 +22,7 @@ export default defineClockFault({
     periodMs: z.number().min(1).max(60_000),
   }),
   evidence: 'both times, read by the node’s processes; only one if a period is longer than 1.25 s',
+  effects: { clockShiftMs: ({ ms }) => ms },
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'minority'),
     ms: random.pick([-1, 1]) * random.pick(nth === 0 ? [1_000, 5_000] : [50, 200, 1_000, 60_000]),

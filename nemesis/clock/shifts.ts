@@ -55,7 +55,10 @@ type SkewRecord = Skew & { readonly [field: string]: Json }
 type InstalledSkew<S extends SkewRecord> = S & { readonly skewed: SkewedProcessCounts }
 
 interface ClockFault<P extends ClockPlan, S extends SkewRecord>
-  extends Pick<FaultDeclaration<P, InstalledSkew<S>, 'clock'>, 'summary' | 'schema' | 'evidence' | 'plan' | 'observe'> {
+  extends Pick<
+    FaultDeclaration<P, InstalledSkew<S>, 'clock'>,
+    'summary' | 'aliases' | 'schema' | 'effects' | 'evidence' | 'plan' | 'observe'
+  > {
   readonly kind: S['kind']
   skew(plan: P): S
 }

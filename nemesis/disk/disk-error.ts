@@ -18,6 +18,7 @@ export default defineNodeFault({
   schema: targetsOnly,
   needs: ['processes', 'volume'],
   harm: 'tears-data',
+  effects: { diskError: 'broken' },
   acts: 'node',
   evidence: 'a test write fails with EIO; after healing, it succeeds and the node runs',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),

@@ -11,6 +11,7 @@ export default defineNodeFault({
   schema: targetsOnly,
   needs: ['processes', 'volume'],
   harm: 'may-end-targets',
+  effects: { diskError: 'full' },
   evidence: 'a test write fails with ENOSPC; after healing, it succeeds',
   plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
   async inject(cluster, targets) {

@@ -24,6 +24,7 @@ export default defineNodeFault({
   }),
   needs: ['disk-rate'],
   harm: 'may-end-targets',
+  effects: { slows: 'disk', failsNoCall: true },
   acts: 'disk',
   weight: 4,
   evidence: 'speed of uncached writes by a process under the node’s limit',

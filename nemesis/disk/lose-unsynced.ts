@@ -24,6 +24,7 @@ export default defineNodeFault({
   needsFor: ({ keeps }) => (keeps === undefined ? [] : ['breakpoint']),
   refuses: rejectUnknownNodes,
   harm: 'tears-data',
+  effects: { powerFailure: 'certain', failsNoCall: true },
   acts: 'node',
   weight: 4,
   evidence: 'an unsynced test file is lost, a synced one is kept; the process is gone',

@@ -38,6 +38,7 @@ export default defineNodeFault({
   },
   needs: ['processes'],
   harm: 'deletes-data',
+  effects: { isForced: ({ force }) => force },
   acts: 'node',
   weight: 4,
   evidence: 'the process is gone and the data folder is empty; after healing, a new process runs',

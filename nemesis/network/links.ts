@@ -107,7 +107,7 @@ type LinkPlan<K extends ShapingKind> = { readonly [field: string]: Json } & Omit
 > & { readonly links: Links }
 
 interface LinkFault<K extends ShapingKind, P extends LinkPlan<K>>
-  extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence' | 'plan' | 'weight'> {
+  extends Pick<Fault<P>, 'summary' | 'schema' | 'evidence' | 'plan' | 'weight' | 'effects'> {
   readonly kind: K
   /** Checks that the fault affects the `shaped` links as planned, and no others. After healing, `shaped` is empty. */
   check(cluster: ClusterWith<'traffic'>, plan: P, shaped: readonly Link[]): Promise<Evidence>

@@ -79,6 +79,7 @@ type InstalledPartition = {
 
 export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
   summary: 'partitions the network: isolates nodes, splits the cluster, cuts single or one-way links',
+  aliases: ['network-partition'],
   schema,
   unknownNodes: (plan, topology) =>
     'targets' in plan ? unknownTargets(plan.targets, topology) : unknownEndpoints(listNames(plan), topology),

@@ -10,6 +10,7 @@ export default defineLinkFault({
   kind: 'delay',
   summary: 'delays network packets, with jitter',
   weight: 4,
+  effects: { slows: 'links' },
   schema: z
     .strictObject({
       links: linksSchema,

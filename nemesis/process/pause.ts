@@ -42,6 +42,7 @@ export default defineNodeFault({
   needs: ['processes'],
   needsFor: ({ process }): readonly Ability[] => (process === undefined ? ['freezer'] : ['signals']),
   acts: 'node',
+  effects: { freezes: true },
   replaces: true,
   evidence: 'the kernel reports the processes as frozen or stopped, and they use no CPU time',
   plan: (topology, random, nth) => ({

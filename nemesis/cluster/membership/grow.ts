@@ -21,6 +21,7 @@ export default defineFault<GrowPlan, { readonly targets: readonly string[] }, 'm
   refuses: (_, { hasMembership }) => (hasMembership === true ? undefined : 'schism cannot add nodes to this system'),
   needs: ['membership', 'spare', 'processes'],
   harm: 'may-end-any-node',
+  effects: { isForced: ({ force }) => force },
   evidence: 'the member lists of all nodes that answer, including the new one',
   plan: () => ({ count: 1 }),
   async inject(cluster, { count, force }) {

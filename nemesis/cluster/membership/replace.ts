@@ -22,6 +22,7 @@ export default defineNodeFault({
   },
   needs: ['membership', 'processes'],
   harm: 'may-end-any-node',
+  effects: { isForced: ({ force }) => force },
   acts: 'node',
   evidence: 'every node that answers lists the node under a new member ID',
   plan: planRemoval,

@@ -24,6 +24,7 @@ export default defineNodeFault({
   },
   needs: ['membership', 'processes'],
   harm: 'may-end-any-node',
+  effects: { isForced: ({ force }) => force },
   acts: 'node',
   evidence: 'the member lists of all nodes that answer',
   plan: planRemoval,

@@ -100,6 +100,7 @@ export const defineDamageFault = <P extends DamagePlan>({
     refuses: rejectMajorityDamage,
     needs: ['files', 'processes'],
     harm: 'damages-data',
+    effects: { isForced: ({ force }) => force },
     plan: (topology, random) =>
       ({
         targets: planDamageTargets(topology),

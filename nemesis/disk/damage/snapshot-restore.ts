@@ -27,6 +27,7 @@ export default defineNodeFault({
   refuses: rejectMajorityDamage,
   needs: ['files', 'processes', 'freezer'],
   harm: 'deletes-data',
+  effects: { isForced: ({ force }) => force },
   acts: 'node',
   evidence: 'files that changed since the snapshot have their old content again',
   plan: (topology, random) => ({

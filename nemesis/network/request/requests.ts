@@ -99,6 +99,7 @@ export const describeHit = ({ hit, times = 1 }: Hit, say: (request: string) => s
 
 export const sharedRequestFaultFields = {
   isOnlyIfNamed: true,
+  effects: { atRequest: ({ request }: RequestPlan) => request || undefined },
   evidence: 'the supervisor names the request',
   unknownNodes: ({ from, to }: RequestPlan, topology: Topology): readonly string[] =>
     unknownEndpoints(

@@ -77,6 +77,11 @@ export default defineNodeFault({
       : rejectUnknownNodes(plan, topology),
   needs: ['processes', 'volume', 'breakpoint'],
   harm: 'tears-data',
+  effects: {
+    powerFailure: ({ keeps, losesUnsynced }) => (keeps ? 'certain' : losesUnsynced && 'possible'),
+    failsNoCall: true,
+    atSystemCall: true,
+  },
   acts: 'node',
   weight: 4,
   evidence: 'the supervisor’s count of the calls; after healing, the node runs',

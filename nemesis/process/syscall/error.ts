@@ -19,6 +19,7 @@ export default defineNodeFault({
   schema: z.strictObject({ ...breakpointPlanFields, call: z.enum(['write', 'fsync']) }),
   needs: ['processes', 'volume', 'breakpoint'],
   harm: 'tears-data',
+  effects: { atSystemCall: true },
   acts: 'node',
   // The systematic search aims it better than chance does.
   isOnlyIfNamed: true,

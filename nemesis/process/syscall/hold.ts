@@ -65,6 +65,7 @@ export default defineNodeFault({
   schema,
   needs: ['volume', 'breakpoint'],
   onlyDelays: true,
+  effects: { atSystemCall: true },
   acts: 'node',
   evidence: 'the supervisor’s count of the calls, and the ID of the held thread',
   plan(topology, random, nth) {

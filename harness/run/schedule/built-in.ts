@@ -1,0 +1,56 @@
+/**
+ * The built-in faults that the engine creates itself, and the fields of their plans that it changes. No other code of
+ * the engine knows such a field. `built-in.test.ts` checks all of this against the faults' schemas.
+ */
+import { z } from 'zod'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
+import type { Targets } from './targets.ts'
+
+export type PlannedFault = Pick<PlannedEpisode, 'fault' | 'plan'>
+
+/** The names with which a user allows or forbids these faults. */
+export const faultNames = {
+  kill: 'kill',
+  loss: 'loss',
+  partition: 'partition',
+  pause: 'pause',
+  powerFailure: 'lose-unsynced',
+  slowDisks: 'disk-slow',
+  slowLinks: 'slow',
+  wipe: 'wipe',
+} as const
+
+type Latency = {
+  /** `with: 'all'` adds the links of the clients. */
+  readonly links: { readonly of: 'all'; readonly with?: 'all' }
+  readonly ms: number
+  readonly jitterMs: number
+  readonly distribution?: 'uniform'
+}
+
+const named = (name: keyof typeof faultNames, plan: Json): PlannedFault => ({ fault: faultNames[name], plan })
+
+export const builtIn = {
+  kill: (targets: Targets) => named('kill', { targets }),
+  pause: (targets: Targets) => named('pause', { targets }),
+  isolate: (targets: Targets, shape: 'isolate' | 'mute' | 'deaf' = 'isolate') => named('partition', { shape, targets }),
+  loss: (of: Targets, percent: number) => named('loss', { links: { of }, percent }),
+  slowLinks: (latency: Latency) => named('slowLinks', latency),
+  slowDisks: (targets: Targets, bytesPerSecond: number) => named('slowDisks', { targets, bytesPerSecond }),
+  /** All nodes lose all their unsynced changes. */
+  powerFailure: () => named('powerFailure', { targets: 'all', keeps: {} }),
+  wipeAll: () => named('wipe', { targets: 'all', force: true }),
+}
+
+const requestPlan = z.object({ from: z.string(), to: z.string(), request: z.string(), times: z.int() }).partial()
+
+/** The link and the first words of the request at which a plan acts, and how often it acts. */
+export type RequestPlan = Readonly<z.infer<typeof requestPlan>>
+
+/** Returns no field for a plan that names neither a request nor a link. */
+export const readRequestPlan = (plan: Json | undefined): RequestPlan => requestPlan.safeParse(plan).data ?? {}
+
+/** Replaces fields that `readRequestPlan` has found in an episode. */
+export const withRequestPlan = (episode: PlannedEpisode, fields: { request: string } | { times: number }) =>
+  ({ ...episode, plan: { ...(episode.plan as object), ...fields } }) satisfies PlannedEpisode
