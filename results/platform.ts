@@ -3,8 +3,10 @@
  * for processes; this half is here because the store needs it. Paths that schism records or sends always have forward
  * slashes.
  */
+
 import { closeSync, fsyncSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
+import { codeOf } from '../checkers/core/js-values.ts'
 
 export const isWindows = process.platform === 'win32'
 
@@ -30,7 +32,7 @@ const BUSY_PAUSE_MS = 25
 /**
  * Whether Windows refused to replace or remove a file because another process, such as a virus scanner, has it open.
  */
-export const isFileBusyError = (error: unknown): boolean => isWindows && BUSY.includes(Object(error).code)
+export const isFileBusyError = (error: unknown): boolean => isWindows && BUSY.includes(codeOf(error))
 
 /** Renames a file over another. On Windows it retries for up to a second while the old file is open. */
 export const replaceFile = (from: string, to: string): void => {

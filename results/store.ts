@@ -23,6 +23,7 @@ import {
 } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
+import { codeOf } from '../checkers/core/js-values.ts'
 import type { RunRecord, VerdictRecord } from './contracts/run.ts'
 import { linkFolder, replaceLink } from './platform.ts'
 import { readTextFile } from './regular-file.ts'
@@ -304,9 +305,9 @@ const failure = (path: string, what: string, error: unknown): StoreError => {
     ENOTDIR: 'part of the path is not a folder',
     EFBIG: 'it has reached the largest size allowed',
   }
-  const code = (error as NodeJS.ErrnoException | undefined)?.code
-  const Failure = DISK_FAILURES.includes(code ?? '') ? DiskError : StoreError
-  return new Failure(`${path} ${what}: ${hints[code ?? ''] ?? reason}`, { cause: error })
+  const code = codeOf(error)
+  const Failure = DISK_FAILURES.includes(code) ? DiskError : StoreError
+  return new Failure(`${path} ${what}: ${hints[code] ?? reason}`, { cause: error })
 }
 
 /** The path of a node's log in a folder of logs. No name can lead out of that folder. */

@@ -244,3 +244,10 @@ const copyBinary = (binary: Binary): Binary => {
 /** Whether a value is an object, and no array. */
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** The fields of a value of unknown shape, such as a thrown one. A primitive has none. */
+export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}
+
+/** The code of an error, such as `ENOENT`. Empty if it has none. */
+export const codeOf = (error: unknown): string => String(fieldsOf(error).code ?? '')

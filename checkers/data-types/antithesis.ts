@@ -3,6 +3,7 @@
  * assertions that they make. O(n).
  * - `command-failed`: a command exited with another code than 0, and schism had not killed it.
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
 import { UnsupportedOperationError } from '../core/model.ts'
@@ -58,8 +59,8 @@ const listEnded = (history: History, operations: readonly Operation[]): readonly
   return operations.flatMap((operation) => {
     const { invoke, completion, outcome } = operation
     if (outcome !== 'ok' || !invoke.f.includes('_')) return []
-    const { node } = Object(invoke.value)
-    const result = Object(completion!.value) as CommandResult
+    const { node } = (invoke.value ?? {}) as TemplateCommand
+    const result = (completion!.value ?? {}) as CommandResult
     if (typeof result.exitCode !== 'number')
       throw new UnsupportedOperationError(`operation ${invoke.index}: expected a result with an exitCode`)
     const wasHit = episodes.some(

@@ -2,6 +2,7 @@
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
+import { fieldsOf } from '../core/js-values.ts'
 import { defineRules, type Situation, situationFromStat, withOption } from '../core/rule.ts'
 import { countOutcomes, ifInvoked, operations } from './situations.ts'
 
@@ -123,7 +124,10 @@ export const broadcastRules = defineRules(
       situation: {
         text: 'a broadcast that named the messages that it follows',
         count: (history) =>
-          countOutcomes(history, ({ isOk, end }) => isOk && Object(history.columns.value.at(end)).after?.length > 0),
+          countOutcomes(history, ({ isOk, end }) => {
+            const { after } = fieldsOf(history.columns.value.at(end))
+            return isOk && Array.isArray(after) && after.length > 0
+          }),
       },
     },
     'total-order': {
@@ -142,7 +146,7 @@ const missesCompactedRevision = ({ type, ops }: Anomaly, history: History): bool
   const all = [...history.operations()]
   const revisions = all.flatMap(({ invoke }) => (invoke.f === 'compact' ? [invoke.value] : []))
   return all.some(
-    ({ invoke, completion }) => ops.includes(invoke.index) && revisions.includes(Object(completion?.value).revision),
+    ({ invoke, completion }) => ops.includes(invoke.index) && revisions.includes(fieldsOf(completion?.value).revision),
   )
 }
 

@@ -5,6 +5,7 @@
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
+import { fieldsOf } from '../core/js-values.ts'
 import type { Model } from '../core/model.ts'
 import { asMainRule, defineRules, MATCH_ANY_ANOMALY, type Rule, type Situation } from '../core/rule.ts'
 import { isAnswered } from '../shared/answered.ts'
@@ -103,7 +104,7 @@ export const objectRules = defineRules(
       situation: ifInvoked('cas', trueConditions),
       // A refusal that reports the value it saw may be wrong about that value instead.
       anomalies: byProof((proof) =>
-        proof.some((one) => isCas(one, 'fail') && Object(one.completion!.value).length !== 3),
+        proof.some((one) => isCas(one, 'fail') && fieldsOf(one.completion!.value).length !== 3),
       ),
     },
     phantom: {

@@ -12,6 +12,7 @@
 
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
+import { fieldsOf } from '../core/js-values.ts'
 import { appendTo } from '../core/maps.ts'
 import { primitive, show, UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
@@ -27,8 +28,7 @@ const MAX_REPORTED = 10
  * least two if any two did.
  */
 const findRivals = (history: History, positions: readonly number[]): readonly number[] => {
-  const insertAt = (position: number): { table?: unknown; otherTableOnly?: unknown } =>
-    Object(history.columns.value.at(position))
+  const insertAt = (position: number) => fieldsOf(history.columns.value.at(position))
   const searchedBoth = positions.filter((one) => insertAt(one).otherTableOnly !== true)
   if (searchedBoth.length > 1) return searchedBoth
   const first = positions[0]!

@@ -1,5 +1,6 @@
 /** Converts thrown values to reasons. The code of a reason determines the exit code of the process. */
 
+import { codeOf } from '../../checkers/core/js-values.ts'
 import type { Reason, ReasonCode } from '../../results/contracts/outcome.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { DiskError, StoreError } from '../../results/store.ts'
@@ -23,8 +24,8 @@ const BAD_PATHS = ['ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'ELOOP']
 const findReasonCode = (error: unknown): ReasonCode | undefined => {
   if (error instanceof Interrupted) return 'interrupted'
   if (error instanceof EnvironmentError) return error.kind
-  if (error instanceof DiskError || Object(error).code === 'ENOSPC') return 'disk-full'
-  if (BAD_PATHS.includes(Object(error).code)) return 'usage'
+  if (error instanceof DiskError || codeOf(error) === 'ENOSPC') return 'disk-full'
+  if (BAD_PATHS.includes(codeOf(error))) return 'usage'
   if (error instanceof FormatError) return 'malformed-input'
   return error instanceof UsageError || error instanceof StoreError ? 'usage' : undefined
 }

@@ -3,9 +3,11 @@
  * running. The start time guards against PID reuse. Both values are meaningful only within their scope: one boot of one
  * machine, and one PID namespace.
  */
+
 import { createHash } from 'node:crypto'
 import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { codeOf } from '../../checkers/core/js-values.ts'
 
 /** `unknown` means that the process belongs to another scope, such as another container or machine. */
 export type Liveness = 'alive' | 'dead' | 'unknown'
@@ -28,7 +30,7 @@ export const findLiveness = (controller: string): Liveness => {
     process.kill(Number(pid), 0)
     return 'alive'
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM' ? 'alive' : 'dead'
+    return codeOf(error) === 'EPERM' ? 'alive' : 'dead'
   }
 }
 

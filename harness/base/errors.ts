@@ -1,4 +1,5 @@
 /** Errors with a defined meaning. `classify-error.ts` maps them to reasons and exit codes. */
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { InfrastructureCode } from '../../results/contracts/outcome.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
@@ -29,7 +30,7 @@ export const recognizeCopies = (name: string, type: new (...args: never[]) => Er
   Object.defineProperty(type, Symbol.hasInstance, {
     value(this: unknown, error: unknown): boolean {
       // Subclasses inherit this method.
-      return this === type ? mark in Object(error) : Error[Symbol.hasInstance].call(this, error)
+      return this === type ? mark in fieldsOf(error) : Error[Symbol.hasInstance].call(this, error)
     },
   })
 }
@@ -110,7 +111,7 @@ export const messageOf = (error: unknown): string =>
  */
 export const codedMessageOf = (error: unknown): string => {
   const message = messageOf(error)
-  const { code } = Object(error) as { readonly code?: unknown }
+  const { code } = fieldsOf(error)
   const isCode = typeof code === 'string' || typeof code === 'number'
   return isCode && !message.includes(String(code)) ? `${code}: ${message}` : message
 }

@@ -1,4 +1,5 @@
 /** Reports mistakes in the user's files. */
+import { codeOf } from '../../checkers/core/js-values.ts'
 import { messageOf, UsageError } from './errors.ts'
 
 /** Several mistakes in one input. The command line prints one line for each. */
@@ -26,4 +27,4 @@ export const runAllValidations = <T>(checks: readonly (() => T)[]): T[] => {
 
 /** Says why a file cannot be read, without the name of the system call. */
 export const describeUnreadable = (path: string, error: unknown): string =>
-  Object(error).code === 'ENOENT' ? `${path}: no such file` : `${path}: cannot be read: ${messageOf(error)}`
+  codeOf(error) === 'ENOENT' ? `${path}: no such file` : `${path}: cannot be read: ${messageOf(error)}`

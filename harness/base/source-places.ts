@@ -2,7 +2,9 @@
  * Finds the place in a user's file where an error was thrown. schism runs that file as a bundle, so its stack names
  * another one.
  */
+
 import { SourceMap } from 'node:module'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { relativePath } from '../../results/platform.ts'
 
 /** The text of each bundle, by the URL under which it runs. */
@@ -29,7 +31,7 @@ const toSource = (map: SourceMap, line: number, column: number, folder: string) 
  * empty string. On virtual time it returns places in the bundle, which `resolveGuestPlaces` translates outside.
  */
 export const describeErrorLocation = (error: unknown): string => {
-  const frames = [...String(Object(error).stack).matchAll(/(file:\/\/\S+?):(\d+):(\d+)/g)]
+  const frames = [...String(fieldsOf(error).stack).matchAll(/(file:\/\/\S+?):(\d+):(\d+)/g)]
   for (const [, url, line, column] of frames) {
     const encoded = bundles.get(url!)?.split(';base64,').at(-1)
     if (encoded === undefined) continue

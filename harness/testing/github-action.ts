@@ -2,11 +2,13 @@
  * Executes the steps of action.yml as a runner of GitHub does. actions/cache, actions/upload-artifact, `sudo` and
  * `sysctl` are stand-ins, so a job changes nothing outside the runner's folder and its workspace.
  */
+
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { execa } from 'execa'
 import { parse } from 'yaml'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { computeDigest } from '../base/digest.ts'
 
 type Values = Readonly<Record<string, string>>
@@ -75,7 +77,8 @@ const listLines = (text = ''): readonly string[] => text.split('\n').filter(Bool
 const createExpressions = (contexts: object) => {
   /** The expressions of the action are JavaScript too, once each name is replaced by its value. */
   const evaluate = (expression: string): unknown => {
-    const lookUp = (name: string) => name.split('.').reduce((value, key) => Object(value)[key], contexts) ?? ''
+    const lookUp = (name: string) =>
+      name.split('.').reduce<unknown>((value, key) => fieldsOf(value)[key], contexts) ?? ''
     const code = expression.replaceAll(/\b(inputs|github|runner|steps)\.[\w.-]+/g, (name) =>
       JSON.stringify(lookUp(name)),
     )

@@ -2,7 +2,9 @@
  * The histories of dbcop (Biswas and Enea, OOPSLA 2019): sessions of transactions that read and write registers. The
  * version of the paper wrote `history.bincode`, which PolySI and VeriStrong use too. Later versions write JSON or text.
  */
+
 import type { Key } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { BinaryReader } from './binary.ts'
 import { toExactValue } from './edn-numbers.ts'
 import { excerpt, type HistoryFormat, truncate } from './format.ts'
@@ -74,15 +76,15 @@ const readJson = (text: string, name: string): Sessions => {
     return value.map((one, nth) => read(one, `${place}[${nth}]`))
   }
   const readEvent = (event: unknown, place: string): RegisterAccess => {
-    const { Read, Write } = Object(event)
-    const { variable, version } = Object(Read ?? Write)
+    const { Read, Write } = fieldsOf(event)
+    const { variable, version } = fieldsOf(Read ?? Write)
     const [kind, key, value] = Array.isArray(event) ? event : [Read ? 'r' : 'w', variable, version]
     const isKnown = kind === 'r' ? value === null || isName(value) : kind === 'w' && isName(value)
     if (isKnown && isName(key)) return [kind, key, value]
     throw wrong(place, event, '{"Read": {"variable", "version"}}, the same with "Write", or ["r", 1, 2]')
   }
   const readTransaction = (transaction: unknown, place: string): Transaction => {
-    const { events, committed } = Object(transaction)
+    const { events, committed } = fieldsOf(transaction)
     if (typeof committed !== 'boolean') throw wrong(`${place}.committed`, committed, 'true or false')
     return {
       accesses: list(events, `${place}.events`, readEvent),
@@ -90,7 +92,7 @@ const readJson = (text: string, name: string): Sessions => {
     }
   }
   const whole = parseExactJson(text, name)
-  const data = Array.isArray(whole) ? whole : Object(whole).data
+  const data = Array.isArray(whole) ? whole : fieldsOf(whole).data
   return new Map(list(data, 'data', (one, place) => list(one, place, readTransaction)).entries())
 }
 

@@ -6,6 +6,7 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { withFileError } from '../store.ts'
 import { decodeText } from '../utf8.ts'
 import { type FolderFormat, readWholeFile } from './folder-format.ts'
@@ -98,11 +99,11 @@ const readOperation = ({ place, fields }: Found): Operation => {
     )
   }
   const [stream, from, to] = [integer('ClientId', 2 ** 30), integer('Call'), integer('Return')]
-  const request = Object(fields.Input)
+  const request = fieldsOf(fields.Input)
   if (typeof request.Type !== 'string')
     throw new FormatError(`${place}: found no Input.Type: expected a request such as range or txn`)
   if (to <= from) throw new FormatError(`${place}: Return is ${to}: expected more than Call, ${from}`)
-  return { place, stream, from, to, request, response: Object(fields.Output) }
+  return { place, stream, from, to, request: { ...request, Type: request.Type }, response: fieldsOf(fields.Output) }
 }
 
 const toEvents = (operations: readonly Operation[]): TimedEvent[] => {

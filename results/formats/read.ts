@@ -3,8 +3,10 @@
  * chunks, so memory use depends on the history and not on the size of its text. Every error names the file and the
  * location.
  */
+
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
+import { codeOf } from '../../checkers/core/js-values.ts'
 import { openRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
@@ -92,7 +94,7 @@ const fillFromStandardInput: FillBuffer = (buffer, from, maxBytes) => {
     try {
       return readSync(STANDARD_INPUT, buffer, from, maxBytes, null)
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
+      if (codeOf(error) !== 'EAGAIN') throw error
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS)
     }
 }

@@ -5,8 +5,15 @@
  */
 
 import { setTimeout } from 'node:timers/promises'
-import { type Client, type ClientContext, DefiniteError, type LockCall, type SetCall } from '../../harness/index.ts'
-import { getErrorMessage, parseJson } from '../shared/clients.ts'
+import {
+  type Client,
+  type ClientContext,
+  DefiniteError,
+  type LockCall,
+  messageOf,
+  type SetCall,
+} from '../../harness/index.ts'
+import { parseJson } from '../shared/clients.ts'
 import { classifyError } from './errors.ts'
 import { EtcdGateway, fromBase64, type RangeReply, type TxnReply, toBase64 } from './gateway.ts'
 import type { etcdOptions } from './options.ts'
@@ -30,7 +37,7 @@ export const openLockedSet = async (context: ClientContext<typeof etcdOptions>):
     invoke: async (call, signal) => {
       if (call.f === 'read') return readElements(gateway, signal)
       const lock = await acquire(gateway, 'set', TTL_MS, signal).catch((error: unknown) => {
-        throw new DefiniteError(getErrorMessage(error))
+        throw new DefiniteError(messageOf(error))
       })
       const renewing = new AbortController()
       const renewed = renew(renewals, lock, AbortSignal.any([signal, renewing.signal]))
@@ -122,7 +129,7 @@ const acquire = async (gateway: EtcdGateway, name: string, ttlMs: number, signal
   const { ID: lease } = await gateway
     .call<{ readonly ID: string }>('/v3/lease/grant', { TTL: seconds }, signal)
     .catch((error: unknown) => {
-      throw new DefiniteError(`no lease: ${getErrorMessage(error)}`)
+      throw new DefiniteError(`no lease: ${messageOf(error)}`)
     })
   const waited = AbortSignal.timeout(WAIT_MS)
   try {

@@ -4,8 +4,7 @@
  * set's configuration, which this machine cannot resolve for a compose file.
  */
 import { isIPv6 } from 'node:net'
-import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
-import { getErrorMessage } from '../shared/clients.ts'
+import { type ClusterNode, DefiniteError, messageOf } from '../../harness/index.ts'
 import { prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
 import { type Collection, type Document, driver, type MongoClient, type ServerType } from './driver.ts'
 
@@ -120,7 +119,7 @@ export const findServer = async (
       connection.close()
       throw new Error(type)
     } catch (error) {
-      reasons.push(`${node.name}: ${getErrorMessage(error)}`)
+      reasons.push(`${node.name}: ${messageOf(error)}`)
       throw error
     }
   }

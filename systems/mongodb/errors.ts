@@ -1,6 +1,5 @@
 /** Decides which errors of MongoDB prove that nothing was written. All others leave the outcome unknown. */
-import { DefiniteError } from '../../harness/index.ts'
-import { getErrorMessage } from '../shared/clients.ts'
+import { DefiniteError, messageOf } from '../../harness/index.ts'
 import type { DriverError, ServerType } from './driver.ts'
 
 /**
@@ -23,7 +22,7 @@ const isRejection = ({ name, writeConcernError }: DriverError): boolean =>
 export const toDefiniteError = (error: unknown): DefiniteError => {
   if (error instanceof DefiniteError) return error
   const { codeName } = error as DriverError
-  const message = codeName === 'WriteConflict' ? 'write conflict' : getErrorMessage(error)
+  const message = codeName === 'WriteConflict' ? 'write conflict' : messageOf(error)
   return new DefiniteError(message, { cause: error })
 }
 

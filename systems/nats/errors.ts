@@ -3,7 +3,7 @@
  * processJetStreamMsg), or if the request reached no server. An error that is local to the leader, such as a full disk,
  * is indefinite: the message is already in the Raft log, and the other servers may store it.
  */
-import { DefiniteError } from '../../harness/index.ts'
+import { codeOf, DefiniteError, fieldsOf } from '../../harness/index.ts'
 import { JetStreamError } from './stream.ts'
 
 const notStored: ReadonlySet<number> = new Set([
@@ -19,5 +19,5 @@ const notStored: ReadonlySet<number> = new Set([
 export const classifyError = (error: unknown): unknown => {
   if (error instanceof JetStreamError) return notStored.has(error.code) ? new DefiniteError(error.message) : error
   // "No responders" is definite, because no server received the message. This happens while the stream has no leader.
-  return Object(error).name === 'NatsError' && Object(error).code === '503' ? new DefiniteError('no responders') : error
+  return fieldsOf(error).name === 'NatsError' && codeOf(error) === '503' ? new DefiniteError('no responders') : error
 }

@@ -15,7 +15,9 @@ import {
   BrokenClient,
   type Client,
   DefiniteError,
+  fieldsOf,
   MalformedAnswer,
+  messageOf,
   type OpenTarget,
   type Protocol,
   type ReadWriteCall,
@@ -24,7 +26,7 @@ import {
   type SetCall,
   type Target,
 } from '../../harness/index.ts'
-import { adaptRegisters, adaptSet, createClient, getErrorMessage, parseJson } from '../shared/clients.ts'
+import { adaptRegisters, adaptSet, createClient, parseJson } from '../shared/clients.ts'
 import { withConnection } from '../shared/health.ts'
 import { HttpConnection, isConnectFailure, readHttpDate } from '../shared/http.ts'
 
@@ -77,8 +79,8 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
 }
 
 const classifyError = (error: unknown): unknown => {
-  if (isConnectFailure(error)) return new DefiniteError(getErrorMessage(error))
-  const { name, data } = Object(error) as { readonly name?: string; readonly data?: string }
+  if (isConnectFailure(error)) return new DefiniteError(messageOf(error))
+  const { name, data } = fieldsOf(error)
   // A parser error with data means a malformed response. Without data, the connection merely closed in mid-response.
   return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error
 }

@@ -4,8 +4,15 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConfirmChannel, ConsumeMessage } from 'amqplib'
-import { type Client, type ClientContext, DefiniteError, type LogCall, type LogPoll } from '../../harness/index.ts'
-import { createClient, getErrorMessage, type PerformCall, parseInteger } from '../shared/clients.ts'
+import {
+  type Client,
+  type ClientContext,
+  DefiniteError,
+  type LogCall,
+  type LogPoll,
+  messageOf,
+} from '../../harness/index.ts'
+import { createClient, type PerformCall, parseInteger } from '../shared/clients.ts'
 import { RabbitConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
 
@@ -59,7 +66,7 @@ const failDefinitely = async <T>(work: Promise<T>): Promise<T> => {
   try {
     return await work
   } catch (error) {
-    throw new DefiniteError(getErrorMessage(error))
+    throw new DefiniteError(messageOf(error))
   }
 }
 

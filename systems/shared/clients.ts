@@ -8,6 +8,7 @@ import {
   DefiniteError,
   type ListAppendOperation,
   MalformedAnswer,
+  messageOf,
   Refused,
   type RegisterCall,
   type SetCall,
@@ -89,7 +90,7 @@ export const readBeforeWrite = async <T>(read: Promise<T>): Promise<T> => {
   try {
     return await read
   } catch (error) {
-    throw new DefiniteError(`read: ${getErrorMessage(error)}`, { cause: error })
+    throw new DefiniteError(`read: ${messageOf(error)}`, { cause: error })
   }
 }
 
@@ -113,8 +114,6 @@ export const parseJson = (text: string): unknown => {
     throw new MalformedAnswer(text, 'JSON')
   }
 }
-
-export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /**
  * Runs a list-append transaction in the client, on lists that it has read.

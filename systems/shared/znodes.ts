@@ -9,6 +9,7 @@ import {
   type ClientContext,
   DefiniteError,
   type LockCall,
+  messageOf,
   type ReadWriteCall,
   Refused,
   type WatchedRegisterCall,
@@ -17,7 +18,6 @@ import {
   adaptRegisters,
   adaptSet,
   createClient,
-  getErrorMessage,
   type PerformCall,
   parseInteger,
   parseIntegerOrNull,
@@ -85,7 +85,7 @@ const LOCK_WAIT_MS = 1000
 
 const start = (session: ZnodeSession, timeoutMs: number): Promise<unknown> =>
   session.start(timeoutMs).catch((error: unknown) => {
-    throw new DefiniteError(getErrorMessage(error))
+    throw new DefiniteError(messageOf(error))
   })
 
 /**

@@ -1,5 +1,7 @@
 /** For tests: runs a workload against a store in this process, with the real engine from the plan to the verdict. */
+
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { type Environment, type RunningCluster, realEnvironment } from '../../harness/backends/cluster.ts'
 import { Scheduler } from '../../harness/backends/shared/simulated/scheduler.ts'
 import type { Catalog } from '../../harness/base/catalog.ts'
@@ -137,7 +139,7 @@ export const runStore = async (given: StoreRun): Promise<VerdictRecord> => {
     onReady: () => {},
     onEvent: (event) => {
       given.onEvent?.(event)
-      if (Object(event.value).phase === 'recovery') given.onQuiet?.()
+      if (fieldsOf(event.value).phase === 'recovery') given.onQuiet?.()
     },
     printLine: () => {},
     signal: new AbortController().signal,

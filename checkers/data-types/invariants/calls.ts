@@ -2,8 +2,10 @@
  * Reads the calls of a test's actions and queries from a history, and rewrites them for the checkers of other data
  * types.
  */
+
 import type { Checker, Situation } from '../../core/checker.ts'
 import { type Call, History, type Operation } from '../../core/history/history.ts'
+import { fieldsOf } from '../../core/js-values.ts'
 import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
 
 /** One call of an action, as an invariant sees it. */
@@ -21,7 +23,8 @@ export interface ActionCall<Input = unknown, Result = unknown> {
  */
 export const FAILED_ASSERTION = '$assertion'
 
-export const findFailedAssertion = (value: unknown): string | undefined => Object(value)[FAILED_ASSERTION]
+export const findFailedAssertion = (value: unknown): string | undefined =>
+  fieldsOf(value)[FAILED_ASSERTION] as string | undefined
 
 /** The only field of the answer to a query whose own code has thrown a `TypeError`. It holds the message. */
 export const QUERY_MISTAKE = '$mistake'

@@ -1,6 +1,8 @@
 /** Invariants that are a condition on the answer to a query: it holds always, or once the system has settled. */
+
 import type { Anomaly, Checker, Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
+import { fieldsOf } from '../../core/js-values.ts'
 import { UnexpectedAnswerError, UnsupportedOperationError } from '../../core/model.ts'
 import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
@@ -54,7 +56,7 @@ export const judgeAnswer = (
   actions: readonly Operation[],
 ): string | undefined => {
   const { value } = query.completion!
-  const mistake = Object(value)[QUERY_MISTAKE]
+  const mistake = fieldsOf(value)[QUERY_MISTAKE]
   if (mistake !== undefined) throw new UnexpectedAnswerError(`its query threw: ${mistake}`)
   const context = {
     input: query.invoke.value,

@@ -8,6 +8,7 @@
 
 import type { Anomaly } from '../../core/checker.ts'
 import { FAIL, type History, INFO, NEMESIS, OK } from '../../core/history/history.ts'
+import { fieldsOf } from '../../core/js-values.ts'
 import { isAnswered } from '../../shared/answered.ts'
 import { findClockShiftMs } from '../../shared/clock-shift.ts'
 import { formatTime, makeAnomaly } from '../../shared/format.ts'
@@ -113,7 +114,7 @@ export class LockTakeovers {
     const { type, process, partner, f, value, time } = history.columns
     const start = partner[end]!
     const isAcquire = history.fs[f[start]!] === 'acquire'
-    if (isAcquire) lock.ttlMs = Math.max(lock.ttlMs, Number(Object(value.at(start)).ttlMs) || 0)
+    if (isAcquire) lock.ttlMs = Math.max(lock.ttlMs, Number(fieldsOf(value.at(start)).ttlMs) || 0)
     if (isAcquire && type[end] === FAIL) {
       if (lock.holders.size > 0 || lock.isOrphaned || isAnswered(history, start)) this.contended++
       lock.failure = start

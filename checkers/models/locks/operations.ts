@@ -5,6 +5,7 @@
  * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if
  * there is one, and otherwise the process. `ttlMs` is the length of the lease.
  */
+import { fieldsOf } from '../../core/js-values.ts'
 import { primitive, type RecordedOperation, UnsupportedOperationError } from '../../core/model.ts'
 import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 
@@ -82,6 +83,3 @@ const readTtl = (value: unknown): number | undefined => {
   const { ttlMs } = fieldsOf(value)
   return typeof ttlMs === 'number' ? ttlMs : undefined
 }
-
-const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}

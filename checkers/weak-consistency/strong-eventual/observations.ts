@@ -10,7 +10,9 @@
  * The last two rules have the scope of `timestamps.ts`: one client at one node, or all clients of a node. They end with
  * the first fault that may remove data from the node.
  */
+
 import { INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
+import { fieldsOf } from '../../core/js-values.ts'
 import { canonical } from '../../core/model.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import type { CrdtDefinition } from './crdts.ts'
@@ -76,7 +78,7 @@ const readUpdates = (
       id,
       start,
       end: isKnown ? partner[start]! : NONE,
-      slot: name === 'write' ? '' : canonical(Object(value.at(start)).value),
+      slot: name === 'write' ? '' : canonical(fieldsOf(value.at(start)).value),
       isReplaceable: name !== 'remove',
       replaces,
       observed: isKnown ? observed.map((one) => replicas.intern(one)) : [],

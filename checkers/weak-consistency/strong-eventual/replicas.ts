@@ -1,6 +1,7 @@
 /** Extracts updates and replica snapshots from a history, and assigns each update ID a number. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
+import { fieldsOf } from '../../core/js-values.ts'
 import { canonical, type Primitive, primitive, UnsupportedOperationError } from '../../core/model.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import type { CompletedRead } from '../../shared/quiescence.ts'
@@ -107,8 +108,8 @@ export class ReplicaHistory {
     const start = this.starts[id]!
     const { value, partner, type, f } = this.history.columns
     const completion = partner[start]!
-    const given = completion !== NONE && type[completion] === OK ? asObject(value.at(completion)) : {}
-    const fields = { ...asObject(value.at(start)), ...given }
+    const given = completion !== NONE && type[completion] === OK ? fieldsOf(value.at(completion)) : {}
+    const fields = { ...fieldsOf(value.at(start)), ...given }
     const name = this.history.fs[f[start]!]!
     const needed = this.crdt?.updates[name] ?? []
     return needed.every((field) => Object.hasOwn(fields, field)) ? { id: this.names[id]!, f: name, fields } : undefined
@@ -153,7 +154,7 @@ export class ReplicaHistory {
   }
 
   private read(start: number, end: number): void {
-    const value = asObject(this.history.columns.value.at(end))
+    const value = fieldsOf(this.history.columns.value.at(end))
     const { updates, state } = value
     if (!Object.hasOwn(value, 'state') || typeof updates !== 'object' || updates === null)
       throw new UnsupportedOperationError(
@@ -174,6 +175,3 @@ export class ReplicaHistory {
     return Int32Array.from(ids).sort()
   }
 }
-
-const asObject = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}

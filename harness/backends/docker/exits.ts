@@ -1,11 +1,12 @@
 /** Detects when a node's process exits without a signal from schism, and finds the reason in its log. */
+
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
+import { codeOf } from '../../../checkers/core/js-values.ts'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { monotonicMs, wallTime } from '../../base/clock.ts'
 import type { ExitSubscription } from '../cluster.ts'
-import { readErrorCode } from '../shared/engine/connection/advice.ts'
 import { quoteLoggedError } from '../shared/logged-error.ts'
 import { inspectNode } from './containers.ts'
 import { readOutput } from './logs.ts'
@@ -131,7 +132,7 @@ const awaitExit = async (node: DockerNode, abortSignal: AbortSignal): Promise<nu
     try {
       return (await container.wait({ condition: 'not-running', abortSignal })).StatusCode
     } catch (error) {
-      if (readErrorCode(error) !== 'ECONNRESET') throw error
+      if (codeOf(error) !== 'ECONNRESET') throw error
       await delay(RETRY_MS, undefined, { signal: abortSignal })
     }
 }

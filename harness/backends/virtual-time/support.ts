@@ -1,6 +1,7 @@
 /**
  * The systems and the faults that `--backend virtual-time` supports. Everything else is refused before a run starts.
  */
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { type Ability, CARRIER_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
 import type { ContainerSettings } from '../../plugin/container.ts'
@@ -112,7 +113,7 @@ export const whyUnsupported = (demand: RunRequirements): string | undefined => {
     whyFaultsUnsupported(demand, listSupervisedAbilities(target), sight) ??
     schedule?.episodes
       .filter(({ fault }) => target.catalog.faults.get(fault)?.needs.includes('clock'))
-      .map(({ plan }) => whyClockScopeUnsupported(Object(plan)))
+      .map(({ plan }) => whyClockScopeUnsupported(fieldsOf(plan)))
       .find(Boolean)
   )
 }

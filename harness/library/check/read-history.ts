@@ -1,6 +1,6 @@
 /** Converts a test's recording into the history that checkers read. */
 import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../../checkers/core/history/history.ts'
-import { toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
+import { fieldsOf, toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 
@@ -39,8 +39,8 @@ const buildHistory = (events: readonly HistoryEvent[]): History => {
   const builder = new HistoryBuilder()
   events.forEach((event, at) => {
     try {
-      const { f, process } = Object(event) as HistoryEvent
-      const isProcess = process === 'nemesis' || (Number.isInteger(process) && process >= 0)
+      const { f, process } = fieldsOf(event)
+      const isProcess = process === 'nemesis' || (Number.isInteger(process) && Number(process) >= 0)
       if (typeof f !== 'string' || !isProcess)
         throw new HistoryError('expected { type, process, f, value }, where process is a number')
       const unknown = Object.keys(event).find((name) => !EVENT_MEMBERS.includes(name))

@@ -1,6 +1,6 @@
 /** Records the calls of a test as a history. */
 import type { EventInput, Key } from '../../../checkers/core/history/history.ts'
-import { toRecordable } from '../../../checkers/core/js-values.ts'
+import { fieldsOf, toRecordable } from '../../../checkers/core/js-values.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 
@@ -174,7 +174,7 @@ class EventLog {
       result = await run()
     } catch (error) {
       const outcome = this.classify(error, asked)
-      if (outcome === 'result') addResult(typeof Object(error).stack === 'string' ? error : { thrown: error })
+      if (outcome === 'result') addResult(typeof fieldsOf(error).stack === 'string' ? error : { thrown: error })
       else add({ type: outcome === 'failed' ? 'fail' : 'info', value, error: messageOf(error) })
       throw error
     }
@@ -207,7 +207,7 @@ class EventLog {
   private classify(error: unknown, call: RecordedCall): ErrorOutcome {
     const { errors } = this.options
     // Compare by name, because a CommonJS test has its own copy of the class.
-    if (errors === undefined) return Object(error).name === 'DefiniteError' ? 'failed' : 'unknown'
+    if (errors === undefined) return fieldsOf(error).name === 'DefiniteError' ? 'failed' : 'unknown'
     const outcome = typeof errors === 'function' ? this.guard('errors', () => errors(error, call)) : errors
     if (['unknown', 'failed', 'result'].includes(outcome)) return outcome
     throw this.refuse(`errors: expected unknown, failed or result, found ${String(outcome)}`)

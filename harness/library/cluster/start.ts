@@ -91,7 +91,7 @@ const describeSource = (source: ClusterSource): unknown =>
 const toPath = (file: string | URL): unknown => (String(file).startsWith('file:') ? fileURLToPath(String(file)) : file)
 
 const describeContainers = (containers: Readonly<Record<string, ContainerReference>>): unknown => {
-  const idOf = (container: unknown): unknown => Object(container).getId?.() ?? container
+  const idOf = (container: unknown): unknown => (container as { getId?(): string } | undefined)?.getId?.() ?? container
   // Users may pass one container instead of a map. Its fields may not be serializable, so send null, which the owner
   // rejects.
   if (typeof containers !== 'object' || Array.isArray(containers)) return null

@@ -1,6 +1,13 @@
 /** Runs one program under one schedule, and records its history. */
 import type * as fc from 'fast-check'
-import { copyValue, formatValue, getTypeTag, isPlainObject } from '../../../checkers/core/js-values.ts'
+import {
+  copyValue,
+  fieldsOf,
+  formatValue,
+  getTypeTag,
+  isPlainObject,
+  isRecord,
+} from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -166,7 +173,7 @@ export class ProgramExecution {
   }
 
   private findMethod(f: string): (...args: unknown[]) => unknown {
-    const method: unknown = Object(this.object)[f]
+    const method = (this.object as Record<string, unknown> | undefined)?.[f]
     if (typeof method === 'function') return method.bind(this.object)
     throw new UsageError(`calls.${f}: the object from create has no such method`)
   }
@@ -253,13 +260,15 @@ export class ProgramExecution {
  * nowhere.
  */
 const isHandle = (value: unknown, store: object): value is object => {
-  if (getTypeTag(Object(value)) !== 'Object' || isPlainObject(Object(value))) return false
-  const fields = [store, ...Object.values(store)].filter((field) => Object(field) === field)
-  return Object.values(value as object).some((field) => fields.includes(field))
+  if (!isRecord(value) || getTypeTag(value) !== 'Object' || isPlainObject(value)) return false
+  const fields = [store, ...Object.values(store)].filter(
+    (field) => field && ['object', 'function'].includes(typeof field),
+  )
+  return Object.values(value).some((field) => fields.includes(field))
 }
 
 /** Whether a value is the iterator of a built-in collection, such as the result of `keys()`. */
-const isIterator = (value: unknown): value is Iterable<unknown> => getTypeTag(Object(value)).endsWith(' Iterator')
+const isIterator = (value: unknown): value is Iterable<unknown> => getTypeTag(fieldsOf(value)).endsWith(' Iterator')
 
 /** Objects that cannot be copied, and that nobody changes to update data. */
 const HARMLESS_KINDS = ['Error', 'DOMException', 'RegExp', 'Promise', 'AbortSignal']

@@ -1,5 +1,7 @@
 /** The `app` that a test's functions get: it finds services by name, and decides which HTTP answers are refusals. */
+
 import type { CookieJar } from 'tough-cookie'
+import { codeOf, fieldsOf } from '../../../checkers/core/js-values.ts'
 import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
 import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
@@ -181,9 +183,9 @@ export class AppCall {
       // A redirect does not say whether a write took place, and an error after it says nothing about the write.
       redirect: isSafe(method) ? 'follow' : 'manual',
     }).catch((error: unknown) => {
-      const isUnsent = Object(Object(error).cause).code === 'ECONNREFUSED'
-      if (!isUnsent || !this.isOnlyWrite(method)) throw error
-      throw new DefiniteError(`${method} ${url}: ${codedMessageOf(Object(error).cause)}`)
+      const { cause } = fieldsOf(error)
+      if (codeOf(cause) !== 'ECONNREFUSED' || !this.isOnlyWrite(method)) throw error
+      throw new DefiniteError(`${method} ${url}: ${codedMessageOf(cause)}`)
     })
     return this.readResponse(response)
   }

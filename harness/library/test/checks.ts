@@ -3,7 +3,7 @@
  * saw in the run.
  */
 import type { Checker } from '../../../checkers/core/checker.ts'
-import { copyValue } from '../../../checkers/core/js-values.ts'
+import { copyValue, fieldsOf } from '../../../checkers/core/js-values.ts'
 import { UnexpectedAnswerError } from '../../../checkers/core/model.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { CheckContext, Condition } from '../../../checkers/data-types/invariants/conditions.ts'
@@ -28,8 +28,8 @@ export const isLanguageError = (error: unknown): boolean =>
 
 /** Node's own message for a comparison, such as "2002 == 2000", does not say which side was expected. */
 export const describeAssertion = (error: unknown): string => {
-  const { generatedMessage, operator, actual, expected } = Object(error)
-  const isEquality = generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
+  const { generatedMessage, operator, actual, expected } = fieldsOf(error)
+  const isEquality = generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(`${operator}`) && expected !== true
   return isEquality
     ? `expected ${quoteValue(expected)}, found ${quoteValue(actual)}`
     : messageOf(error) || 'an assertion failed'

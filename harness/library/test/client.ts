@@ -1,6 +1,6 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
 
-import { isPlainObject } from '../../../checkers/core/js-values.ts'
+import { fieldsOf, isPlainObject, isRecord } from '../../../checkers/core/js-values.ts'
 import { FAILED_ASSERTION, QUERY_MISTAKE, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { StepInput } from '../../../checkers/data-types/invariants/visits/orders.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
@@ -57,8 +57,10 @@ const describeDoubtfulError = (error: unknown): DoubtfulError => {
 
 /** `connect` may return one connection, or several in a plain object or a list. */
 const listConnections = (client: unknown): readonly Record<string, unknown>[] => {
-  const isGroup = Array.isArray(client) || isPlainObject(Object(client))
-  return [client, ...(isGroup ? Object.values(Object(client)) : [])].map(Object)
+  const isGroup = Array.isArray(client) || (isRecord(client) && isPlainObject(client))
+  return [client, ...(isGroup ? Object.values(fieldsOf(client)) : [])].map(
+    (one) => (one ?? {}) as Record<string, unknown>,
+  )
 }
 
 const disconnect = async (connection: Record<string, unknown>): Promise<void> => {
@@ -195,11 +197,11 @@ class TestClients {
         return isAction ? work(app) : ask(app, call)
       })
       const missed = made.notFound === undefined ? undefined : { notFound: made.notFound }
-      if (Object(answer).$thrown !== undefined) return answer as DoubtfulError
+      if (fieldsOf(answer).$thrown !== undefined) return answer as DoubtfulError
       if (silent) return { $answer: true, verdicts: {}, silent, ...missed }
       // A read that only asserts must not look like one that gets 404.
       const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))
-      const isSilent = answer === undefined && Object(action).readOnly === true && !isJudged
+      const isSilent = answer === undefined && 'readOnly' in action && action.readOnly === true && !isJudged
       return this.check(name, input, requireJson(`"${name}"`, isSilent || answer), missed)
     } catch (error) {
       if (!isAssertionError(error)) throw error

@@ -1,7 +1,7 @@
 /** The invariants of a test. Each pairs a query or some actions with a checker of `checkers/data-types/invariants/`. */
 
 import type { Operation } from '../../../checkers/core/history/history.ts'
-import { copyValue, formatValue } from '../../../checkers/core/js-values.ts'
+import { copyValue, fieldsOf, formatValue } from '../../../checkers/core/js-values.ts'
 import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
 import { createLinearizableActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
@@ -204,9 +204,9 @@ export const idempotent = <Input = never>(action: string, keyOf?: KeyOf<Input>):
 const findDifference = (left: unknown, right: unknown, path = ''): string | undefined => {
   if (formatValue(left) === formatValue(right)) return undefined
   const areBothObjects = [left, right].every((one) => typeof one === 'object' && one !== null)
-  const names = areBothObjects ? Object.keys({ ...Object(left), ...Object(right) }) : []
+  const names = areBothObjects ? Object.keys({ ...fieldsOf(left), ...fieldsOf(right) }) : []
   for (const name of names) {
-    const found = findDifference(Object(left)[name], Object(right)[name], `${path}[${name}]`)
+    const found = findDifference(fieldsOf(left)[name], fieldsOf(right)[name], `${path}[${name}]`)
     if (found !== undefined) return found
   }
   return `the first source has ${quoteValue(left)} and the second ${quoteValue(right)}${path && ` at ${path}`}`

@@ -1,7 +1,9 @@
 /**
  * What the workload of a test knows about its run so far. Unlike the stored history, it has the true values of secrets.
  */
+
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { QUERY_MISTAKE, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import { judgeAnswer } from '../../../checkers/data-types/invariants/conditions.ts'
 import type { CallChoices, Observation } from '../../../checkers/shared/fault-events.ts'
@@ -78,8 +80,8 @@ export class Journal {
   unwrap(client: Client): Client {
     const invoke: Client['invoke'] = async (call, signal) => {
       const answer = await client.invoke(call, signal)
-      if (Object(answer).$thrown !== undefined) return judgeError(answer as DoubtfulError)
-      const { $answer, verdicts, silent, notFound } = Object(answer) as Partial<CheckedAnswer>
+      if (fieldsOf(answer).$thrown !== undefined) return judgeError(answer as DoubtfulError)
+      const { $answer, verdicts, silent, notFound } = fieldsOf(answer) as Partial<CheckedAnswer>
       if (!this.notFound.has(call.f) || !notFound) this.notFound.set(call.f, notFound)
       if ($answer === undefined || verdicts === undefined) return answer
       this.received.set(call, verdicts)

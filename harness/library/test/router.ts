@@ -45,7 +45,7 @@ export const createRouter = (
       if (cookie !== '') headers.cookie = cookie
       onCookies(handler, (text) => jar.setCookieSync(text, url, { ignoreError: true }))
     }
-    const shared: Dispatcher = Object(globalThis)[GLOBAL_DISPATCHER]
+    const shared: Dispatcher = Reflect.get(globalThis, GLOBAL_DISPATCHER)
     // With HTTP/2, all clients would share one connection, and an answer that is cut off could look complete.
     const routed = { ...options, origin: origin.origin, headers, allowH2: false }
     return shared.dispatch(routed, handler)

@@ -28,7 +28,7 @@ interface Source extends ProbedSource {
 const describeAction = (action: Action) => (typeof action === 'function' ? { run: action } : action)
 
 export const listWriters = ({ actions }: TestWithActions): readonly string[] =>
-  Object.keys(actions).filter((name) => Object(actions[name]).readOnly !== true)
+  Object.keys(actions).filter((name) => !('readOnly' in actions[name]! && actions[name].readOnly === true))
 
 const listSources = ({ actions, invariants = {} }: TestWithActions): readonly Source[] => {
   const retried = Object.values(invariants).flatMap((one) => (one.needsRetries ? one.actions : []))

@@ -2,6 +2,7 @@
  * The YAML of a compose file, with the line and column of each part for error messages. Resolves anchors and merge
  * keys.
  */
+
 import {
   type Document,
   isAlias,
@@ -14,6 +15,7 @@ import {
   type Node,
   parseAllDocuments,
 } from 'yaml'
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { interpolate, type VariableLookup } from './interpolate.ts'
 import { scalarTags } from './scalars.ts'
@@ -128,7 +130,7 @@ export class ComposeDocument {
         throw this.errorAt([...path, '__proto__'], 'this name is reserved: expected another one')
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key])]))
     }
-    return only === undefined ? fill(this.value, []) : fill(Object(this.value)[only], [only])
+    return only === undefined ? fill(this.value, []) : fill(fieldsOf(this.value)[only], [only])
   }
 
   /** Builds a one-line error: `file:line:column: path: message`. */

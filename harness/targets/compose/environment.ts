@@ -6,6 +6,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { dirname, join } from 'node:path'
+import { codeOf } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { readTextFile } from '../../../results/regular-file.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
@@ -111,7 +112,7 @@ export const readProjectFile = (path: string, need: Need): string | undefined =>
   try {
     return readTextFile(path, { followsLinks: true, maxBytes: MAX_BYTES })
   } catch (error) {
-    if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (need === 'optional' && codeOf(error) === 'ENOENT') return undefined
     const other = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
       .map((name) => join(dirname(path), name))
       .find((file) => /\.ya?ml$/.test(path) && !existsSync(path) && existsSync(file))

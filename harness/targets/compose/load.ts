@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
-import { isRecord } from '../../../checkers/core/js-values.ts'
+import { fieldsOf, isRecord } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
@@ -179,7 +179,7 @@ const read = (file: string, { documents, environment, unset }: LoadContext) =>
 const clear = (project: ProjectSections, { cleared }: ComposeDocument, among?: ProjectSections): ProjectSections => ({
   ...emptySections,
   ...cleared
-    .filter(([section, name]) => !among || Object.hasOwn(Object(Object(among)[section!]), name!))
+    .filter(([section, name]) => !among || Object.hasOwn(fieldsOf(fieldsOf(among)[String(section)]), name!))
     .reduce(withoutPath, project),
 })
 

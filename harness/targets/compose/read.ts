@@ -2,6 +2,7 @@
 
 import { basename, dirname, resolve } from 'node:path'
 import type { z } from 'zod'
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { UsageError } from '../../base/errors.ts'
 import { addPasswordsIn, addPublicText, addSecretVariables } from '../../base/secrets.ts'
@@ -133,7 +134,7 @@ export class ComposeProject {
     const withTag = (name: unknown): string => (/:[^/]*$/.test(`${name}`) ? `${name}` : `${name}:latest`)
     return this.names.find((name) => {
       const { build, image: built } = this.sections.services[name]!
-      const names = [built || this.joinName(name), Object(build).tags ?? []].flat()
+      const names = [built || this.joinName(name), fieldsOf(build).tags ?? []].flat()
       return Boolean(build) && names.some((one) => withTag(one) === withTag(image))
     })
   }

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import { type Stats, statSync } from 'node:fs'
 import { posix } from 'node:path'
+import { codeOf } from '../../../checkers/core/js-values.ts'
 import { isInside, relativePath } from '../../../results/platform.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../../plugin/container.ts'
@@ -139,7 +140,7 @@ const findSource = (file: ComposeProject, path: string, { service }: ServiceCont
     return statSync(path)
   } catch (error) {
     // `throwIfNoEntry` would also hide that the path leads through a file.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw file.errorAt(['services', service, 'volumes'], `expected a file or folder to mount: ${messageOf(error)}`)
   }
 }

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { decodeText } from '../../../results/utf8.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
@@ -39,7 +40,7 @@ export interface Exchange {
 
 /** A query of GraphQL is a read. */
 export const isWrite = ({ method, body }: Pick<Exchange, 'method'> & Partial<Pick<Exchange, 'body'>>): boolean =>
-  /^(POST|PUT|PATCH|DELETE)$/.test(method) && !/^\s*(query\b|\{)/.test(Object(body).json?.query)
+  /^(POST|PUT|PATCH|DELETE)$/.test(method) && !/^\s*(query\b|\{)/.test(`${fieldsOf(fieldsOf(body).json).query}`)
 
 export const parseJson = (json: string): unknown => {
   try {

@@ -1,4 +1,5 @@
 /** Writes the steps and the reads of a visit from what a browser has recorded. */
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { containsSecret, isSecretField } from '../../base/secret-rule.ts'
 import { findOrigin, isDistinctive, isIdentifier, type Place, quote } from './origins.ts'
 import { type Exchange, type Fields, isWrite, parseJson } from './read.ts'
@@ -133,7 +134,7 @@ class VisitWriter {
           field,
           format(
             part,
-            isSecretField(name) ? name : field === 'value' ? `${Object(value).name ?? Object(value).key}` : field,
+            isSecretField(name) ? name : field === 'value' ? `${fieldsOf(value).name ?? fieldsOf(value).key}` : field,
           ),
         ]),
       )

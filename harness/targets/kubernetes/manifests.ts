@@ -2,6 +2,7 @@
  * Reads Kubernetes manifests as a compose project, so that they run on the existing backends without a cluster. Each
  * pod becomes a service, and its init containers and sidecars become services that share its network.
  */
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import { measurePeriodMs } from '../../base/cron.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { Dependency } from '../../plugin/members.ts'
@@ -68,7 +69,7 @@ export const readManifests = (files: readonly string[], remark: AddNotice): Mani
 /** KEDA starts jobs, and the workloads that have no replicas while they are idle. */
 const listOmitted = (objects: readonly ManifestObject[], all: readonly TranslatedContainer[]): readonly string[] => {
   const scalers = objects.filter(({ kind, value }) => {
-    const target = Object(value).spec?.scaleTargetRef?.name
+    const target = fieldsOf(fieldsOf(fieldsOf(value).spec).scaleTargetRef).name
     return kind === 'ScaledJob' || (kind === 'ScaledObject' && all.every(({ pod }) => pod.workload.name !== target))
   })
   const hooked = all.filter(({ container }) => container.lifecycle.postStart)

@@ -3,6 +3,7 @@ import {
   type Cluster,
   type CommandResult,
   DefiniteError,
+  fieldsOf,
   type TemplateCommand,
   UsageError,
 } from '../../../harness/index.ts'
@@ -39,7 +40,7 @@ const KILL = 'read pid <"$1/pid" && { kill -s KILL -- "-$pid" || kill -s KILL "$
  */
 const refuseWithoutShell = async (cluster: Cluster, node: string): Promise<string> => {
   const error = await cluster.exec(node, [TEMPLATES]).catch((thrown: unknown) => thrown)
-  if (!/permission denied|is a directory/i.test(String(Object(error).message))) return ''
+  if (!/permission denied|is a directory/i.test(String(fieldsOf(error).message))) return ''
   throw new UsageError(`--client antithesis: ${node} has ${TEMPLATES}, but no sh; expected an image with sh`)
 }
 
@@ -87,7 +88,7 @@ export const runCommand = async (
     const result = { exitCode: Number(code), output: output.join('\n').trim() }
     return mark === 'unjudged' ? { ...result, stopsFaults: true } : result
   } catch (cause) {
-    const reason = String(Object(cause).message).replace(/^.*ended with/s, 'its shell ended with')
+    const reason = String(fieldsOf(cause).message).replace(/^.*ended with/s, 'its shell ended with')
     if (NEVER_STARTED.test(reason)) throw new DefiniteError(`${name} did not start, because ${node} is paused or down`)
     throw new Error(`${name} did not run to its end on ${node}: ${reason}`)
   } finally {

@@ -4,7 +4,14 @@
  * this protocol, the error message includes the end of its stderr.
  */
 import { execa } from 'execa'
-import { BrokenClient, isNotStarted, type Json, killTree, processGroupOptions } from '../../../harness/index.ts'
+import {
+  BrokenClient,
+  isNotStarted,
+  isRecord,
+  type Json,
+  killTree,
+  processGroupOptions,
+} from '../../../harness/index.ts'
 
 /** How long a program may take to start and answer `init`, ms. */
 const INIT_MS = 10_000
@@ -154,8 +161,7 @@ export class ClientProgram {
 const parseMessage = (line: string): ProgramMessage | undefined => {
   try {
     const value: unknown = JSON.parse(line)
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-    return isObject ? (value as ProgramMessage) : undefined
+    return isRecord(value) ? (value as ProgramMessage) : undefined
   } catch {
     return undefined
   }

@@ -8,12 +8,13 @@ import {
   DefiniteError,
   type ListAppendCall,
   MalformedAnswer,
+  messageOf,
   type PredicateCall,
   type Random,
   type RwRegisterCall,
   random,
 } from '../../../harness/index.ts'
-import { getErrorMessage, parseInteger } from '../../shared/clients.ts'
+import { parseInteger } from '../../shared/clients.ts'
 import type { Connection, Row, SqlDataType } from '../connection.ts'
 import { type Accounts, bankInSql } from '../types/bank.ts'
 import { predicateInSql } from '../types/predicate.ts'
@@ -61,7 +62,7 @@ class Store {
         this.setting = undefined
         if (this.chance.float() < CHORE_SHARE && chores.length > 0)
           await this.send(session.writes, find(grammar.chores, this.chance.pick(chores)).text(name)).catch((error) => {
-            throw new DefiniteError(getErrorMessage(error), { cause: error })
+            throw new DefiniteError(messageOf(error), { cause: error })
           })
         this.setting = setting && find(grammar.settings, setting).text(name)
         return perform(call, signal)

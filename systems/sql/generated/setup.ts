@@ -11,6 +11,7 @@ import {
   type ClientContext,
   type ConsistencyModel,
   type DataType,
+  messageOf,
   type Options,
   type OptionValues,
   type Random,
@@ -19,7 +20,6 @@ import {
   type SetupRequest,
   UsageError,
 } from '../../../harness/index.ts'
-import { getErrorMessage } from '../../shared/clients.ts'
 import { withConnection } from '../../shared/health.ts'
 import type { Connection } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
@@ -193,7 +193,7 @@ class Builder {
       await work()
       return true
     } catch (error) {
-      this.rejected.push(`${name}: ${getErrorMessage(error)}`)
+      this.rejected.push(`${name}: ${messageOf(error)}`)
       await this.run('ROLLBACK').catch(() => Promise.reject(error))
       return false
     }

@@ -1,4 +1,5 @@
 /** The parts of generated SQL that PostgreSQL, MariaDB and MySQL have in common. */
+import { fieldsOf } from '../../../harness/index.ts'
 import type { Change, Lookup, Read, SecondaryKey, Write } from './grammar.ts'
 
 /** A secondary key that repeats the key as an integer. */
@@ -78,7 +79,7 @@ export const updateExisting = async ({ update, set, key }: Change): Promise<void
 
 /** The drivers report SQLSTATE in different fields, and MySQL uses 23000 for duplicate keys. */
 const isDuplicateKey = (error: unknown): boolean => {
-  const { code, sqlState } = Object(error)
+  const { code, sqlState } = fieldsOf(error)
   return code === '23505' || sqlState === '23000'
 }
 

@@ -1,4 +1,3 @@
-/** For tests: logs, broadcast, watches, outboxes and replicated data types, each with a mutant for each rule. */
 import {
   type BroadcastCall,
   type CrdtCall,
@@ -117,7 +116,7 @@ export const watches: Store<WatchCall> = (world, bug) => {
   return async (call, { id }) => {
     const { afterMs, value = call.value } = server.invoke(call, id)
     await world.sleep(afterMs)
-    const { notices, from } = Object(value)
+    const { notices, from } = (value ?? {}) as { notices?: readonly WatchNotice[]; from: number }
     const distort = distortions[bug!]
     return distort && notices ? { ...(value as object), notices: distort(notices, from) } : value
   }

@@ -1,5 +1,7 @@
 /** Compares what a run has seen with a pattern (`patterns.ts`). */
+
 import { type Amount, compareAmounts, type WrongField } from '../../../core/cause.ts'
+import { fieldsOf } from '../../../core/js-values.ts'
 import { pluralize } from '../../../shared/format.ts'
 import { quoteValue } from '../calls.ts'
 import { isPlaceholder, listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
@@ -111,8 +113,8 @@ export const compare = (comparison: Comparison): readonly Difference[] => {
   const parts = listParts(comparison)
   if (pattern.kind === 'words')
     return splitWords(value, pattern).length === parts.length && parts.flatMap(compare).length === 0 ? [] : whole()
-  if (pattern.kind !== 'object' || Object(pattern.others.example).length > 0) return parts.flatMap(compare)
-  const unexpected = Object.keys(Object(value)).filter((name) => !pattern.fields.has(name))
+  if (pattern.kind !== 'object' || Number(fieldsOf(pattern.others.example).length) > 0) return parts.flatMap(compare)
+  const unexpected = Object.keys(fieldsOf(value)).filter((name) => !pattern.fields.has(name))
   const extra = (name: string): Difference => ({
     path: `${path}.${name}`,
     amount: 'too-much',

@@ -1,6 +1,6 @@
 /** Reads a visit from a history, and lists the orders of its calls that could explain it. */
 import type { History, Operation } from '../../../core/history/history.ts'
-import { formatValue } from '../../../core/js-values.ts'
+import { fieldsOf, formatValue } from '../../../core/js-values.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { listOperations } from '../calls.ts'
 
@@ -67,7 +67,7 @@ export const readAnswer = ({ outcome, completion }: Operation): View['answers'][
   const { error = '', value } = completion ?? {}
   // A success whose body has broken off is no answer.
   if (outcome === 'info' || error !== '') return { isOk: false, status: Number(/^[45]\d\d\b/.exec(error)) || NO_ANSWER }
-  const { $uses: _, ...answer }: Answer = Object(value)
+  const { $uses: _, ...answer }: Answer = fieldsOf(value)
   return { isOk: outcome === 'ok', ...answer }
 }
 
@@ -83,7 +83,10 @@ export const readView = (history: History, { name, steps }: VisitNames): View | 
 
 const mergeReads = (calls: readonly Operation[]): View['reads'] => {
   const reads = calls.flatMap(({ invoke: { value: replica }, completion }) =>
-    Object.entries(Object(completion!.value)).map(([read, answer]) => [replica ? `${replica}:${read}` : read, answer]),
+    Object.entries(fieldsOf(completion!.value)).map(([read, answer]) => [
+      replica ? `${replica}:${read}` : read,
+      answer,
+    ]),
   )
   return Object.fromEntries(reads)
 }

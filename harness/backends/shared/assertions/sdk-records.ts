@@ -2,8 +2,10 @@
  * Reads the records that Antithesis' SDKs write to the file in `ANTITHESIS_SDK_LOCAL_OUTPUT`: one JSON object per line.
  * Most SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
  */
+
 import { closeSync, existsSync, fstatSync, readSync } from 'node:fs'
 import { z } from 'zod'
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
 import { openRegularFile } from '../../../../results/regular-file.ts'
 import { messageOf } from '../../../base/errors.ts'
@@ -78,7 +80,7 @@ export class SdkRecords {
     // An SDK that appends continues the torn line of a killed process, so the record may begin in the middle.
     const text = line.toString()
     const last = text.slice(Math.max(0, text.lastIndexOf('{"antithesis_')))
-    const json = Object(parseJson(text) ?? parseJson(last))
+    const json = fieldsOf(parseJson(text) ?? parseJson(last))
     if (!('antithesis_assert' in json)) {
       if (state === 'complete' && /^\s*\{\s*"antithesis_assert"/.test(last))
         log.noteUnread(node, 'a record is not JSON')

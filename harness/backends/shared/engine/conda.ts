@@ -2,10 +2,12 @@
  * Builds images from conda-forge, which keeps old versions of many servers. This machine only downloads the files.
  * micromamba, itself a conda-forge package, installs them during the build, on the engine's architecture.
  */
+
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { rootCertificates } from 'node:tls'
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import { EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 import { settleAll } from '../../../base/promises.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
@@ -113,7 +115,7 @@ export const downloadPinned = async (pinned: string, folder: string, signal: Abo
     await writeFile(join(folder, toFileName(url)), content)
   } catch (error) {
     signal.throwIfAborted()
-    throw new EnvironmentError(`cannot download ${url}: ${messageOf(Object(error).cause ?? error)}`)
+    throw new EnvironmentError(`cannot download ${url}: ${messageOf(fieldsOf(error).cause ?? error)}`)
   } finally {
     await dispatcher.destroy()
   }

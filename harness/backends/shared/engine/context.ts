@@ -8,6 +8,7 @@ import { cpSync, lstatSync, readdirSync, readFileSync, readlinkSync, type Stats 
 import { join, posix } from 'node:path'
 import untypedIgnore from '@balena/dockerignore'
 import { execaSync } from 'execa'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import { relativePath } from '../../../../results/platform.ts'
 import { isGitHistory } from '../git-history.ts'
 import { hasOnlyOwnOutput } from '../own-output.ts'
@@ -91,7 +92,7 @@ const unlessForbidden = <T>(read: () => T): T | undefined => {
   try {
     return read()
   } catch (error) {
-    if (['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code!)) return undefined
+    if (['EACCES', 'EPERM', 'ENOENT'].includes(codeOf(error))) return undefined
     throw error
   }
 }

@@ -1,6 +1,8 @@
 /** Connects to the Docker engine, and turns its errors into one-line EnvironmentErrors that say what failed and why. */
+
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import { EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 import { describeControllerHost, listCandidates } from './connection/choose.ts'
 import { type Endpoint, NoEngineError } from './connection/endpoint.ts'
@@ -140,7 +142,7 @@ interface EngineFailure {
   readonly code?: string
   readonly json?: { readonly message?: string; readonly cause?: string }
 }
-const toEngineFailure = (error: unknown): EngineFailure => Object(error)
+const toEngineFailure = (error: unknown): EngineFailure => fieldsOf(error)
 
 /**
  * Returns an error's HTTP status. Podman's "container state improper" becomes 409, which Docker returns in that case.

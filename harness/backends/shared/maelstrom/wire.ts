@@ -1,4 +1,5 @@
 /** Messages as lines of JSON (jepsen-io/maelstrom, doc/protocol.md). */
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import type { Message } from '../../../plugin/program.ts'
 
 /**
@@ -21,7 +22,7 @@ export const decodeMessage = (line: string): Message | string => {
   } catch {
     return 'one JSON object per line; print everything else to standard error'
   }
-  const { src, dest, body } = Object(found) as Message
+  const { src, dest, body } = fieldsOf(found) as Partial<Message>
   if (typeof src !== 'string' || typeof dest !== 'string') return 'the texts "src" and "dest"'
   return typeof body === 'object' && body !== null ? { src, dest, body } : 'an object as "body"'
 }

@@ -2,9 +2,11 @@
  * Keeps what the nodes of a run send to each other and what they do to their disks. It saves that as lines of
  * the message log, and as a file for Wireshark.
  */
+
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
 import { addToken, listSecrets } from '../../../base/secrets.ts'
 import { workerPool } from '../../../base/worker-pool.ts'
@@ -105,7 +107,7 @@ export class Capture {
     try {
       return await pool.run({ captured: this.packets, secrets: listSecrets(), startS, visible }, { signal })
     } catch (error) {
-      const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
+      const isOutOfMemory = codeOf(error) === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !signal.aborted) throw error
       const limit = isOutOfMemory ? 'memory' : 'time'
       return { failure: `the packets are left out, because decoding them took too much ${limit}` }

@@ -1,5 +1,7 @@
 /** Decompresses the bodies of HTTP and the messages of gRPC, within limits. */
+
 import { brotliDecompressSync, inflateRawSync, unzipSync, type ZlibOptions } from 'node:zlib'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import type { Output } from './packet.ts'
 import { toPrintableText } from './readable.ts'
 
@@ -27,7 +29,7 @@ export const decompress = (bytes: Buffer, encoding: string, { expand }: Output):
     expand(plain?.length ?? 0)
     return plain
   } catch (error) {
-    expand(Object(error).code === 'ERR_BUFFER_TOO_LARGE' ? MAX_OUTPUT : bytes.length)
+    expand(codeOf(error) === 'ERR_BUFFER_TOO_LARGE' ? MAX_OUTPUT : bytes.length)
     return undefined
   }
 }

@@ -3,8 +3,10 @@
  * `pg-protocol` parses only the server's messages.
  * https://www.postgresql.org/docs/current/protocol-message-formats.html has those of the client.
  */
+
 import type { BackendMessage } from 'pg-protocol/dist/messages.js'
 import { Parser } from 'pg-protocol/dist/parser.js'
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import type { Protocol } from './packet.ts'
 import { shorten, toPrintableText } from './readable.ts'
 import { findParameterColumns, SECRET_COLUMN, toLine } from './sql.ts'
@@ -47,7 +49,7 @@ const readParameters = (body: Buffer): readonly (Buffer | null)[] => {
 /** The parser trusts its server. If an error lacks its last zero, it would read beyond the end for ever. */
 const createStrictParser = (): Parser => {
   const parser = new Parser()
-  const { reader } = Object(parser)
+  const { reader } = parser as unknown as { reader: { offset: number; buffer: Buffer; string(length: number): string } }
   const readString = reader.string.bind(reader)
   reader.string = (length: number): string => {
     if (reader.offset + length > reader.buffer.length) throw new Error('expected more bytes')
@@ -108,7 +110,7 @@ class Session {
   }
 
   private readAnswer(message: BackendMessage): void {
-    const { name, fields, text, channel, payload, code, message: error } = Object(message)
+    const { name, fields, text, channel, payload, code, message: error } = fieldsOf(message)
     if (name === 'rowDescription') this.columns = (fields as { name: string }[]).map((field) => field.name)
     else if (name === 'dataRow') this.say(this.describeRow(fields as (string | null)[]))
     else if (name === 'backendKeyData') this.say('accepted')

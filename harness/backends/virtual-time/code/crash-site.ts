@@ -5,6 +5,7 @@
 
 import { closeSync, lstatSync, openSync, readFileSync, readSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
 import type { EventFields } from '../protocol.ts'
 import { Elf } from './elf.ts'
@@ -47,7 +48,7 @@ const attempt = <T>(work: () => T): T | undefined => {
   try {
     return work()
   } catch (error) {
-    if (error instanceof RangeError || 'code' in Object(error)) return undefined
+    if (error instanceof RangeError || codeOf(error) !== '') return undefined
     throw error
   }
 }

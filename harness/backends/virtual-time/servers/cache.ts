@@ -20,6 +20,7 @@ import {
 import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import { listSubfolders } from '../../../../results/contracts/finding.ts'
 import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
@@ -137,7 +138,7 @@ const tryLock = (folder: string): boolean => {
     symlinkSync(identifyOwnController(), `${folder}.lock`)
     return true
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
+    if (codeOf(error) !== 'EEXIST')
       throw new EnvironmentError(
         `cannot write to ${locateCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
       )
@@ -218,7 +219,7 @@ const measureSize = (path: string): number => {
     return readdirSync(path).reduce((sum, name) => sum + measureSize(join(path, name)), 0)
   } catch (error) {
     // Another process has removed the entry meanwhile.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
+    if (codeOf(error) === 'ENOENT') return 0
     throw error
   }
 }

@@ -9,6 +9,7 @@ import { hostname } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
+import { codeOf } from '../../../../checkers/core/js-values.ts'
 import { findPlugInFile, listPlugInNames } from '../../../base/catalog.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { messageOf, UsageError } from '../../../base/errors.ts'
@@ -96,7 +97,7 @@ const readBundle = (folder: string): Bundle | undefined => {
   try {
     return JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    if (codeOf(error) !== 'ENOENT') throw error
     return undefined
   }
 }

@@ -1,4 +1,5 @@
 /** Gets the images of servers from the engine. A job container has no engine, so its controller does this for it. */
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { ImageSource } from '../../../plugin/container.ts'
 import type { PreparedImage } from '../../shared/engine/build.ts'
@@ -46,7 +47,7 @@ export const prepareInEngine = async (
       'unsupported',
     )
   const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck', 'Shell', 'StopSignal']
-  const settings = Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
+  const settings = Object.fromEntries(names.map((one) => [one, fieldsOf(Config)[one] || undefined]))
   return { name, id, layers: RootFS?.Layers ?? id, settings }
 }
 

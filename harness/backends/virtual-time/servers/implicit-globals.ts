@@ -2,7 +2,9 @@
  * The bundle of the clients is a module, and so in strict mode. An old driver may assign to a variable that it never
  * declares, which only works there if the global variable exists.
  */
+
 import type { Plugin } from 'rolldown'
+import { fieldsOf } from '../../../../checkers/core/js-values.ts'
 import { collectErrorMessages } from '../../../base/errors.ts'
 
 type Node = { readonly type?: string; readonly name?: string; readonly [field: string]: unknown }
@@ -19,8 +21,8 @@ const listImplicitGlobals = (program: unknown): readonly string[] => {
   const declared = new Set(['exports', 'module'])
   visit(program, ({ type, left, id, params, param }) => {
     visit([id, params, param], ({ name }) => name !== undefined && declared.add(name))
-    const { name } = Object(left) as Node
-    if (name !== undefined && /^(AssignmentExpression|For(In|Of)Statement)$/.test(type!)) assigned.add(name)
+    const { name } = fieldsOf(left)
+    if (typeof name === 'string' && /^(AssignmentExpression|For(In|Of)Statement)$/.test(type!)) assigned.add(name)
   })
   return [...assigned].filter((name) => !declared.has(name))
 }

@@ -1,4 +1,5 @@
 /** Why a connection to an engine failed, and what to do about it on this platform, in one line. */
+import { codeOf, fieldsOf } from '../../../../../checkers/core/js-values.ts'
 import { messageOf } from '../../../../base/errors.ts'
 import { pathInPackage } from '../../../../base/version.ts'
 import type { Endpoint, SocketEndpoint, SshEndpoint, TcpEndpoint } from './endpoint.ts'
@@ -14,8 +15,6 @@ export class UnexpectedResponse extends Error {
     super(`it answers ${JSON.stringify(firstLine.slice(0, 60))}`)
   }
 }
-
-export const readErrorCode = (error: unknown): string => String(Object(error).code ?? '')
 
 /** Formats an engine's address for messages, with the variable or Docker context that it came from. */
 export const describeEndpoint = ({ address, source }: Endpoint): string =>
@@ -33,7 +32,7 @@ const howToInstall = (platform: NodeJS.Platform): string => {
 }
 
 const explainSocket = (endpoint: SocketEndpoint, error: unknown, platform: NodeJS.Platform): string => {
-  const code = readErrorCode(error)
+  const code = codeOf(error)
   if (code === 'EACCES' || code === 'EPERM')
     return `permission denied on ${describeEndpoint(endpoint)}: ${howToGetAccess(endpoint, platform)}`
   const start = findProduct(endpoint.path)?.howToStart
@@ -58,7 +57,7 @@ const howToGetAccess = ({ path }: SocketEndpoint, platform: NodeJS.Platform): st
 const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
   const location = describeEndpoint(endpoint)
   const { tls } = endpoint
-  const code = readErrorCode(error)
+  const code = codeOf(error)
   if (error instanceof UnexpectedResponse && tls === undefined && error.status === 400)
     return (
       `the server at ${location} seems to expect TLS: ` +
@@ -66,8 +65,8 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
     )
   if (tls !== undefined) {
     // Extract just the reason, because OpenSSL's messages begin with memory addresses and source file names.
-    const reason: string =
-      Object(error).reason ?? /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1] ?? messageOf(error)
+    const found = fieldsOf(error).reason ?? /SSL routines:\w*:([^:]+)/.exec(messageOf(error))?.[1]
+    const reason = messageOf(found ?? error)
     if (/wrong version number|packet length too long/.test(reason))
       return `the server at ${location} does not use TLS: check the port, or turn TLS off (DOCKER_TLS_VERIFY, DOCKER_TLS)`
     if (/alert.*(certificate|unknown ca)/.test(reason))
@@ -86,7 +85,7 @@ const explainTcp = (endpoint: TcpEndpoint, error: unknown): string => {
 
 const explainSsh = (endpoint: SshEndpoint, error: unknown): string => {
   const location = describeEndpoint(endpoint)
-  if (readErrorCode(error) === 'ENOENT')
+  if (codeOf(error) === 'ENOENT')
     return `cannot reach ${location}: there is no ssh program in PATH; install OpenSSH's client`
   const login = ['ssh', ...endpoint.destination.filter((word) => word !== '--')].join(' ')
   const reason = messageOf(error).replace(/\.$/, '')

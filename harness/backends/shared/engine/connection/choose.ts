@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { codeOf } from '../../../../../checkers/core/js-values.ts'
 import { decodeText } from '../../../../../results/utf8.ts'
 import { messageOf } from '../../../../base/errors.ts'
 import { formatDidYouMean } from '../../../../base/suggestion.ts'
@@ -177,7 +178,7 @@ const readTlsFiles = (folder: string, verify: boolean): TlsSettings => {
     try {
       return readFileSync(join(folder, name), 'utf8')
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+      if (codeOf(error) === 'ENOENT') return undefined
       throw new NoEngineError(`cannot read the TLS files of the Docker engine: ${messageOf(error)}`)
     }
   }

@@ -6,10 +6,12 @@
  * most requests, so here a request takes whichever comes first: a new connection, or one that another request has
  * released.
  */
+
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { inspect } from 'node:util'
-import { describeEndpoint, explainConnectionError, readErrorCode } from './advice.ts'
+import { codeOf } from '../../../../../checkers/core/js-values.ts'
+import { describeEndpoint, explainConnectionError } from './advice.ts'
 import type { EngineCandidates } from './choose.ts'
 import { type Connection, chooseApi, dial, dialAndPing } from './dial.ts'
 import { type Endpoint, NoEngineError } from './endpoint.ts'
@@ -93,7 +95,7 @@ export class ConnectionPool extends Agent {
         failures.push({ endpoint, error })
       }
     // Report the most informative failure: an engine that rejects us, then a stale socket, then a missing one.
-    const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(readErrorCode(error))
+    const rank = (error: unknown): number => ['ECONNREFUSED', 'ENOENT'].indexOf(codeOf(error))
     const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0]!
     throw this.describe(endpoint, error)
   }
