@@ -9,7 +9,8 @@ import { join } from 'node:path'
 import { Journal, type SharingCounts } from '../harness/backends/virtual-time/journal.ts'
 import { random } from '../harness/base/random.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
-import { describeResult, type Job } from '../harness/executor/executor.ts'
+import { describeResult } from '../harness/executor/executor.ts'
+import type { Job } from '../harness/executor/job.ts'
 import { type JobContext, JobRunner } from '../harness/executor/job-runner.ts'
 import { DEFAULT_CHECK_LIMITS } from '../harness/judge/limits.ts'
 import type { RunSpec } from '../results/contracts/run.ts'
@@ -91,19 +92,19 @@ const makeBranch = (nth: number): RunSpec =>
 
 const measureBranches = () =>
   withRunner(async (run) => {
-    const measure = async (count: number, isSearch: boolean): Promise<number> => {
+    const measure = async (count: number, kind: 'search' | 'test'): Promise<number> => {
       const before = readCpuS()
       for (let nth = 1; nth <= count; nth++)
         await run({
           spec: makeBranch(Math.round((nth * BRANCHES) / count)),
           keep: 'never',
-          isSearch,
+          kind,
         })
       return (readCpuS() - before) / count
     }
     // The first run builds the image and is remembered, and the second one takes the snapshot.
-    for (const nth of [BRANCHES + 1, BRANCHES + 2]) await run({ spec: makeBranch(nth), keep: 'never', isSearch: true })
-    const [branchS, plainS] = [await measure(BRANCHES, true), await measure(PLAIN_RUNS, false)]
+    for (const nth of [BRANCHES + 1, BRANCHES + 2]) await run({ spec: makeBranch(nth), keep: 'never', kind: 'search' })
+    const [branchS, plainS] = [await measure(BRANCHES, 'search'), await measure(PLAIN_RUNS, 'test')]
     const rows = [
       ['a run from the start', plainS],
       ['a branch', branchS],
@@ -135,11 +136,11 @@ const compareHistories = (system: string) =>
   withRunner(async (run, { counts }) => {
     const { runtime, ...fields } = SYSTEMS[system]!
     const spec = toSpec({ system, timeLimitS: 4, schedule: { episodes: EPISODES }, ...fields })
-    const plain = await run({ spec, keep: 'always' })
+    const plain = await run({ kind: 'test', spec, keep: 'always' })
     const times = [plain[0]!, plain.at(-1)!].map((line) => JSON.parse(line).time)
     const { stop, visited } = drawStops(system, times, counts)
     // At each stop the run is saved, its processes are given up, and it goes on from the snapshot.
-    const restored = await run({ spec, keep: 'always' }, { stop })
+    const restored = await run({ kind: 'test', spec, keep: 'always' }, { stop })
     const isSame = restored.join() === plain.join()
     // After a failure the run goes on from a replay, so the same history would prove nothing.
     const { requested, failures } = counts

@@ -92,6 +92,7 @@ const floors = [
   'backends',
   'run',
   'targets',
+  'experiments',
   'executor',
   'search',
   'commands',

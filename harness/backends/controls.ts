@@ -1,7 +1,10 @@
 /** The ways to look inside a run on virtual time. None of them changes the run before it triggers. */
+import type { SituationCoverage } from '../judge/situations.ts'
 import type { RecordedEvent } from '../plugin/recording.ts'
 
 export interface RunControls {
+  /** In a simulation: is told what the nodes receive and reach, in place of a log of messages. */
+  readonly situations?: Pick<SituationCoverage, 'recordMessage' | 'recordAssertion'>
   /** The file that gets one line for each system call that the supervisor schedules. */
   readonly traceFile?: string
   /** Whether the logs also get the nodes' packets and disk calls. A captured run takes the same steps as any other. */

@@ -41,7 +41,7 @@ export interface Replay {
 
 /** Executes the whole run. @throws EnvironmentError if that fails; the signal's reason */
 export const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {
-  const result = await executor.run({ spec: recorded.run, isPlanned: true, keep: 'always' }, signal)
+  const result = await executor.run({ kind: 'replay', spec: recorded.run, isPlanned: true, keep: 'always' }, signal)
   signal.throwIfAborted()
   if (result.verdict.outcome === 'error') throw new EnvironmentError(describeResult(result))
   return { ...result, folder: result.folder! }
@@ -66,9 +66,10 @@ export const replayWithBranches = async (args: InspectionArguments, replay: Repl
       measureReproduction({
         executor,
         jobs: seeds.map((seed) => ({
+          kind: 'retimed',
           spec: recorded.run,
           keep: 'never',
-          branch: { atNs: atS * 1e9, seed },
+          from: { atNs: atS * 1e9, seed },
         })),
         anomaly,
         onResult: (result) => {

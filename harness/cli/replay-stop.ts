@@ -83,7 +83,7 @@ const goForward = async (executor: Executor, tour: Tour): Promise<void> => {
     return next?.atNs
   }
   const { verdict } = await executor.run(
-    { spec: replay.recorded.run, keep: 'never' },
+    { kind: 'test', spec: replay.recorded.run, keep: 'never' },
     AbortSignal.any([replay.signal, ended.signal]),
     { stop: { atNs: instants[0]!.atNs, command, onStop, onShellEnd } },
   )

@@ -142,7 +142,7 @@ test('a run of a search starts again by itself if its remembered beginning does 
   const context = { store: join(cwd, 'misled'), limits: DEFAULT_CHECK_LIMITS, signal }
   const run = async (pauses: string, timeLimitS: number, isSearch: boolean) => {
     writeFileSync(join(cwd, 'pauses'), pauses)
-    const job = { spec: { ...spec, timeLimitS }, keep: 'always', isSearch } as const
+    const job = { spec: { ...spec, timeLimitS }, keep: 'always', kind: isSearch ? 'search' : 'test' } as const
     return readFileSync(join((await runner.run(job, context)).folder!, 'history.jsonl'), 'utf8')
   }
   await run('0.1', 1, true)
@@ -153,7 +153,7 @@ test('a branch repeats the run up to its moment, and then gives messages other d
   const words = '-w broadcast --nodes 2 --time-limit 1 -o settle=99ms --latency 9 --latency-dist uniform'
   await schism('test', '--program', join(cwd, 'once.mjs'), '--backend=virtual-time', ...words.split(' '))
   const spec = JSON.parse(read('results/runs/latest/run.json'))
-  const job = { spec, keep: 'always', branch: { atNs: 6e8, seed: 2 } } as const
+  const job = { spec, keep: 'always', kind: 'retimed', from: { atNs: 6e8, seed: 2 } } as const
   const context = { store: join(cwd, 'branches'), limits: DEFAULT_CHECK_LIMITS }
   await (await createJobRunner()).run(job, { ...context, signal: new AbortController().signal })
   const [whole, branched] = ['results/runs', 'branches'].map((store) =>

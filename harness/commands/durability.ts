@@ -3,10 +3,10 @@ import { DURABILITY } from '../../checkers/run/durability.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { backends } from '../backends/index.ts'
 import type { RunResult } from '../executor/executor.ts'
+import { toBranchJob } from '../executor/job.ts'
 import { planRun } from '../run/plan.ts'
 import { drawRun, hasUserSchedule } from '../search/hunt/draw.ts'
 import type { Coverage } from '../search/loop/coverage.ts'
-import { toBranchJob } from '../search/loop/search.ts'
 import type { OpenedHunt } from './open-hunt.ts'
 
 const ADVICE =

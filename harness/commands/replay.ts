@@ -8,7 +8,8 @@ import { omitUndefined } from '../../results/defined.ts'
 import { files } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
-import type { Job, RunResult } from '../executor/executor.ts'
+import type { RunResult } from '../executor/executor.ts'
+import type { Job } from '../executor/job.ts'
 import { withSeeds } from '../executor/reproduction.ts'
 import { checkFinding, type PlannedFinding } from '../search/guard/check.ts'
 import { KnownFindings } from '../search/guard/known.ts'
@@ -39,7 +40,7 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   const count = seeds?.count ?? runs ?? 1
   const isExact = backends[run.backend].isDeterministic && seeds === undefined
   const isTraced = isExact && count > 1 && backends[run.backend].isInspectable
-  const job: Job = { spec: run, isPlanned: true, keep: 'always', ...(isTraced && { isTraced }) }
+  const job: Job = { kind: 'replay', spec: run, isPlanned: true, keep: 'always', ...(isTraced && { isTraced }) }
   return {
     command: 'replay',
     run,

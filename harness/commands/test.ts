@@ -6,10 +6,10 @@ import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import { planOnBackend, toRunRequirements } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
-import type { Job, RunResult } from '../executor/executor.ts'
+import type { RunResult } from '../executor/executor.ts'
+import type { Job, TestJob } from '../executor/job.ts'
 import { planRun } from '../run/plan.ts'
 import { deriveRunRequirements, makeRequest, parseParameters } from '../run/request.ts'
-import type { ViolationPolicy } from '../run/run.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
@@ -54,6 +54,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
     for (let nth = 0; nth < count; nth++) {
       const spec = nth === 0 ? run : planNth(nth)
       yield {
+        kind: 'test',
         spec,
         isPlanned: true,
         keep: 'always',
@@ -71,7 +72,7 @@ const chooseOnViolation = (
   request: TestRequest,
   backend: BackendName,
   { queueAddress }: CommandContext,
-): ViolationPolicy | undefined => {
+): TestJob['onViolation'] => {
   const { stopOnViolation: stops = false, keepCluster: keepsCluster = false, runs = 1 } = request
   if (!stops && !keepsCluster) return undefined
   if (queueAddress !== undefined)

@@ -8,7 +8,8 @@ import type { RunSpec, VerdictRecord } from '../../results/contracts/run.ts'
 import type { RunRequirements, Target } from '../backends/backend.ts'
 import { findAlternative } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
-import type { Executor, Job, RunResult } from '../executor/executor.ts'
+import type { Executor, RunResult } from '../executor/executor.ts'
+import type { Job } from '../executor/job.ts'
 import { withLocalExecutor } from '../executor/local.ts'
 import type { CommandContext } from './execution.ts'
 
@@ -37,6 +38,7 @@ const findMissingDependency = ({
 
 /** A short version of a run, without faults. */
 export const shortenToTrial = ({ template: _, quietTimeS: __, ...run }: RunSpec): Job => ({
+  kind: 'test',
   spec: { ...run, timeLimitS: TRIAL_S, rate: Math.min(run.rate, TRIAL_RATE), schedule: { episodes: [] } },
   keep: 'never',
 })

@@ -4,7 +4,7 @@ import { join, relative, resolve } from 'node:path'
 import { linkFolder } from '../../results/platform.ts'
 import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
 import { makeTempFolder, removeFolder } from '../base/temp-folder.ts'
-import type { Commit } from './executor.ts'
+import type { Commit } from './job.ts'
 
 /** Runs git and returns its output. @throws UsageError with git's error message */
 export const git = async (...args: readonly string[]): Promise<string> => {

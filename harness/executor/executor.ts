@@ -13,20 +13,13 @@ import type { ExecutedSchedule } from '../../results/contracts/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/contracts/unjudged.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { KeptNode } from '../backends/cluster.ts'
-import type { ExecutedCodeInfo, RunControls, RunCost } from '../backends/controls.ts'
-import { isQuick } from '../backends/index.ts'
+import type { ExecutedCodeInfo, RunCost } from '../backends/controls.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
 import type { Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
-import type { ViolationPolicy } from '../run/run.ts'
-
-/** A commit of the repository in the working directory, and the shell command that builds it. */
-export interface Commit {
-  readonly hash: string
-  readonly build?: string
-}
+import type { Job } from './job.ts'
 
 /** Callbacks that show the progress of one run while it executes. */
 export interface RunWatcher {
@@ -60,50 +53,6 @@ export interface RunObserver {
   onEnd(job: Job, result: RunResult): void
 }
 
-/** A run to execute. It is plain data, and may cross processes and machines. */
-export interface Job {
-  readonly spec: RunSpec
-  /**
-   * Whether `spec` is a record from `planRun`, with at most another seed. It then runs as it is. The runner plans any
-   * other specification, such as a variant from the minimizer, so that each run is planned once.
-   */
-  readonly isPlanned?: boolean
-  /**
-   * Which files stay in the store. With `unless-valid`, a valid run keeps only its record, its verdict and the text of
-   * its report, unless it has excused a failure. With `never`, a simulation and a recorded branch stay in memory.
-   */
-  readonly keep: 'always' | 'unless-valid' | 'never'
-  /** Set if nobody will read its report. */
-  readonly withoutReport?: boolean
-  /** The messages of a similar run without a violation. The report shows where the two runs part. */
-  readonly passingLog?: string | undefined
-  /** The command that repeats the run; absent: `schism replay` with its folder. */
-  readonly command?: string
-  /**
-   * Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on
-   * virtual time share their beginning.
-   */
-  readonly isSearch?: boolean
-  /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none. */
-  readonly startsAnew?: boolean
-  /** Replaces the executor's limits for the checkers. */
-  readonly limits?: Partial<CheckLimits>
-  /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
-  readonly commit?: Commit
-  /** Under the supervisor: switches to a different timing perturbation from this moment on. */
-  readonly branch?: NonNullable<RunControls['branch']>
-  /** Under the supervisor: lists the system calls in the run's folder. */
-  readonly isTraced?: boolean
-  /** Under the supervisor: the result includes `recording`. */
-  readonly isRecorded?: boolean
-  /** For a recorded run that keeps no files: the result includes `build`. */
-  readonly identifiesBuild?: boolean
-  /** For a run of a search that also has `startsAnew`: see `RunControls`. */
-  readonly coversNode?: boolean
-  /** What to do when a violation is found during the run. Only the local executor supports this. */
-  readonly onViolation?: ViolationPolicy
-}
-
 export interface RunResult {
   readonly verdict: VerdictRecord
   /** The run's record. Absent if the run never started or was lost, and for a simulated run without a violation. */
@@ -125,7 +74,7 @@ export interface RunResult {
   readonly isDoubted?: true
   /** A search sets this if one replica alone has failed, perhaps only for the lack of a peer. */
   readonly isDismissed?: boolean
-  /** For a recorded run: names the process that has executed it, and keeps its snapshots. */
+  /** For a branch: names the process that has executed it, and keeps its snapshots. */
   readonly runner?: string
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
@@ -156,17 +105,8 @@ export interface ExecutorOptions {
   readonly limits: CheckLimits
 }
 
-/**
- * Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it.
- */
-export const makeSearchJob = (spec: RunSpec): Job => ({
-  spec,
-  keep: isQuick(spec.backend) ? 'never' : 'unless-valid',
-  isSearch: true,
-})
-
 /** The result of a run that failed before it got a verdict. */
-export const failedResult = ({ spec }: Job, reason: Reason, tookMs = 0): RunResult => ({
+export const failedResult = ({ spec }: Pick<Job, 'spec'>, reason: Reason, tookMs = 0): RunResult => ({
   verdict: makeUnjudgedVerdict(`${spec.system}, seed ${spec.seed}`, reason),
   tookMs,
 })

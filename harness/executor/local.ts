@@ -13,15 +13,14 @@ import { isIsolated } from '../base/isolation.ts'
 import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { Checkout } from './checkout.ts'
 import {
-  type Commit,
   type Executor,
   type ExecutorOptions,
   failedResult,
-  type Job,
   type RunObserver,
   type RunResult,
   type RunWatcher,
 } from './executor.ts'
+import type { Commit, Job } from './job.ts'
 import { type JobContext, JobRunner } from './job-runner.ts'
 import { RemoteWorkspaces } from './remote.ts'
 import { RunnerProcess } from './runner.ts'
@@ -82,7 +81,10 @@ export class LocalExecutor implements Executor {
     watcher: RunWatcher | undefined,
   ): Promise<RunResult> {
     const { backend } = job.spec
-    const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
+    const options = {
+      store: this.options.store,
+      limits: { ...this.options.limits, ...job.limits },
+    }
     if (!this.slots.has(backend)) this.slots.set(backend, new CoreSemaphore(this.concurrency(backend)))
     // Lift the listener limit, because every running job listens to this signal.
     setMaxListeners(0, signal)

@@ -8,7 +8,7 @@ import { adviseOtherBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { listReferences } from '../base/secret-references.ts'
 import { loadSystem } from '../targets/resolve.ts'
-import type { Job } from './executor.ts'
+import type { Job } from './job.ts'
 
 type Building = Pick<WorkspaceRequest, 'progress' | 'signal'>
 

@@ -7,7 +7,8 @@ import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { backends } from '../backends/index.ts'
 import { runConcurrently } from '../base/promises.ts'
-import type { Executor, Job, RunResult } from './executor.ts'
+import type { Executor, RunResult } from './executor.ts'
+import type { Job } from './job.ts'
 
 /**
  * Whether a run shows an anomaly. Only a valid run counts as evidence against it: a system that is down, or that

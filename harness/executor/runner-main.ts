@@ -14,14 +14,8 @@ import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { keepThreadPoolAwake } from '../base/thread-pool.ts'
 import { abortRunsWithError, hasAbortedRun } from '../base/uncaught.ts'
 import type { RunProgress } from '../run/progress.ts'
-import {
-  type ExecutorOptions,
-  failedResult,
-  type Job,
-  type RunResult,
-  type ShellEnd,
-  type StopWatcher,
-} from './executor.ts'
+import { type ExecutorOptions, failedResult, type RunResult, type ShellEnd, type StopWatcher } from './executor.ts'
+import type { Job } from './job.ts'
 import { JobRunner } from './job-runner.ts'
 import { collectFiles, type ResultWithFiles } from './run-files.ts'
 

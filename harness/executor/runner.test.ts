@@ -31,7 +31,7 @@ const interruptAt = (moment: 'start' | 'check'): Promise<RunResult> => {
   onTestFinished(() => runner.close())
   return withTempFolder((store) => {
     const options = { store, limits: DEFAULT_CHECK_LIMITS }
-    return runner.run({ spec, keep: 'always' }, options, controller.signal, 600_000)
+    return runner.run({ kind: 'test', spec, keep: 'always' }, options, controller.signal, 600_000)
   })
 }
 

@@ -22,14 +22,8 @@ import {
   toContainerPath,
   toPortablePath,
 } from '../base/platform.ts'
-import {
-  type ExecutorOptions,
-  failedResult,
-  type Job,
-  type RunObserver,
-  type RunResult,
-  type RunWatcher,
-} from './executor.ts'
+import { type ExecutorOptions, failedResult, type RunObserver, type RunResult, type RunWatcher } from './executor.ts'
+import type { Job } from './job.ts'
 import { requireOwnFolder, writeFiles } from './run-files.ts'
 import type { JobMessage, MessageFromRunner, MessageToRunner } from './runner-main.ts'
 

@@ -54,7 +54,7 @@ test('a failed assertion is a violation that the report shows, and the run still
 
 test('a run without assertions is valid, and its command and a finding of it say that they were off', async () => {
   const { outcome, simulated } = await simulate({ schedule, assertions: 'off' })
-  expect([outcome, simulated.assertions]).toEqual(['valid', []])
+  expect([outcome, simulated.activity.assertions]).toEqual(['valid', undefined])
   expect(simulated.run.command).toContain('--assertions off')
   const { assertions: _, ...old } = simulated.run
   expect(findingSpec.parse(old).assertions).toBe('off')

@@ -5,7 +5,6 @@
 
 import type { RunRecord } from '../../results/contracts/run.ts'
 import { type Catalog, loadCatalog } from '../base/catalog.ts'
-import { measureActivity } from '../judge/activity.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import { runInMemory } from '../run/simulate.ts'
 import { drawRun as drawFromHunt, type Hunt } from '../search/hunt/draw.ts'
@@ -32,9 +31,8 @@ export const drawRun = (hunt: Hunt, seed: number): RunRecord => drawFromHunt(hun
 /** Simulates a run in this process, so that a test can look at its history and use its own catalog. */
 export const simulateRun = async (run: RunRecord, catalog: Catalog = builtIn) => {
   const simulated = await runInMemory(run, catalog)
-  const { verdict, history, situations } = simulated
+  const { verdict, activity } = simulated
   const proofs = verdict.anomalies.map(({ checker, ...anomaly }) => ({ checker, anomaly }))
-  const activity = measureActivity(simulated, history, situations)
   return {
     simulated,
     verdict,

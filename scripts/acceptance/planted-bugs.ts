@@ -11,7 +11,6 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Catalog, loadCatalog } from '../../harness/base/catalog.ts'
 import { withTempFolder } from '../../harness/base/temp-folder.ts'
-import { measureActivity } from '../../harness/judge/activity.ts'
 import { planRun } from '../../harness/run/plan.ts'
 import { findingToRequest, readFinding } from '../../harness/run/request.ts'
 import { runInMemory } from '../../harness/run/simulate.ts'
@@ -86,14 +85,12 @@ const storeFinding = async (patch: string, folder: string): Promise<string> => {
   const chooser = createChooser(hunt, { nextSeed: 1 }, catalog)
   for (let nth = 1; nth <= MAX_RUNS; nth++) {
     const chosen = chooser.next()
-    const simulated = await runInMemory(chosen.run, catalog)
-    const { run, verdict, history, situations } = simulated
+    const { run, verdict, activity } = await runInMemory(chosen.run, catalog)
     const [anomaly] = verdict.anomalies
     if (anomaly !== undefined) {
       writeFileSync(locateFinding(patch), formatPlan(makeFinding(run, anomaly, verdict)))
       return `${anomaly.type} in run ${nth}`
     }
-    const activity = measureActivity(simulated, history, situations)
     await chosen.learn?.({ verdict, activity, tookMs: 0 })
   }
   return `not found in ${MAX_RUNS} runs`

@@ -34,6 +34,6 @@ export const simBackend: Backend = {
     return whyFaultsUnsupported(demand, ABILITIES, 'unsynced writes')
   },
   probe: async () => [],
-  open: async (run) => (await import('./sim.ts')).simulatedEnvironment(run),
+  open: async (run, _, { controls }) => (await import('./sim.ts')).simulatedEnvironment(run, controls?.situations),
   clean: async () => ({}),
 }

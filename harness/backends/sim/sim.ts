@@ -18,6 +18,7 @@ import type { ClusterNode, Peer } from '../../plugin/members.ts'
 import type { Message, StartProgram } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { ClusterRequest, Environment, ExitSubscription, RunningCluster } from '../cluster.ts'
+import type { RunControls } from '../controls.ts'
 import { AssertionLog } from '../shared/assertions/log.ts'
 import { SimulatedAssertions } from '../shared/assertions/simulated.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
@@ -55,8 +56,6 @@ interface SimRequest extends Pick<ClusterRequest, 'system' | 'nodes' | 'options'
 
 interface SimulatedEnvironment extends Environment {
   readonly clock: Scheduler
-  /** Undefined if the run has turned assertions off. */
-  readonly assertions: AssertionLog | undefined
 }
 
 /**
@@ -73,19 +72,18 @@ const STORM = { events: 500_000, perOperation: 2000 }
 /**
  * Creates the environment for a simulated run. Messages are logged only if the schedule lists its calls, as in a
  * minimized finding, because such runs are small.
- * @param onDelivery receives the delivered messages, and turns the log off
  */
 export const simulatedEnvironment = (
   { seed, timeLimitS, rate, schedule, assertions: mode }: SimulatedRun,
-  onDelivery?: SimRequest['onDelivery'],
+  situations?: RunControls['situations'],
 ): SimulatedEnvironment => {
-  const logsMessages = schedule.calls !== undefined && onDelivery === undefined
+  const logsMessages = schedule.calls !== undefined && situations === undefined
   const maxEvents = Math.max(STORM.events, STORM.perOperation * rate)
   const scheduler = new Scheduler(seconds(timeLimitS + OVERTIME_S), maxEvents)
   const assertions = mode === 'on' ? new AssertionLog() : undefined
+  if (assertions && situations) assertions.onReached = (message) => situations.recordAssertion(message)
   return {
     clock: scheduler,
-    assertions,
     drive: (work) => scheduler.run(work),
     up: async (request) =>
       simCluster({
@@ -95,7 +93,7 @@ export const simulatedEnvironment = (
         logsMessages,
         assertions,
         drawsByTime: schedule.randomness === 'by-time',
-        ...(onDelivery === undefined ? {} : { onDelivery }),
+        ...(situations && { onDelivery: ({ body }) => situations.recordMessage(body.type) }),
       }),
   }
 }

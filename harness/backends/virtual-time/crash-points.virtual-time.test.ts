@@ -9,7 +9,7 @@ import crashAtCall from '../../../nemesis/process/syscall/crash.ts'
 import errorAtCall from '../../../nemesis/process/syscall/error.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { withTempFolder } from '../../base/temp-folder.ts'
-import type { Job } from '../../executor/executor.ts'
+import type { Job } from '../../executor/job.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import { createJobRunner } from '../../testing/built.ts'
 import { locatePython } from '../../testing/toolchains.ts'
@@ -56,7 +56,7 @@ const run = (mode: string, episodes: PlannedEpisode[], job: Partial<Job> = {}) =
     }
     const context = { store, limits: DEFAULT_CHECK_LIMITS, signal: new AbortController().signal }
     const { verdict, recording, folder } = await runner.run(
-      { spec, keep: 'unless-valid', isRecorded: true, ...job },
+      { spec, keep: 'unless-valid', kind: 'branch', ...job },
       context,
     )
     if (folder === undefined) throw new Error(JSON.stringify(verdict))
@@ -96,7 +96,7 @@ test('one state exposes a header that overtakes its page, and replays without a 
   expect(failure!.history).toContain(
     'the power failed during sync 1 of n0 (store); n0 lost page 2 of store (#1), and kept page 0 of store (#2)',
   )
-  expect((await run('one-sync', failure!.episodes, { isRecorded: false })).history).toBe(failure!.history)
+  expect((await run('one-sync', failure!.episodes, { kind: 'test' })).history).toBe(failure!.history)
 })
 
 test('a write that no sync follows is lost after its answer', async () => {
@@ -141,7 +141,7 @@ test('a state whose sync never comes has no effect', async () => {
 
 test('a recorded run has the same history as one without disks', async () => {
   const recorded = await run('sqlite', [], { keep: 'always' })
-  const plain = await run('sqlite', [], { keep: 'always', isRecorded: false })
+  const plain = await run('sqlite', [], { keep: 'always', kind: 'test' })
   expect(recorded.history).toContain('"ok"')
   expect(recorded.history).toBe(plain.history)
 })

@@ -25,7 +25,7 @@ export const runCase = async (one: Case, known: KnownFindings, options: CheckOpt
     // Only the result of a search has what tells causes apart.
     const mayBeKnown = run.expect === undefined && known.has(run.system)
     const result = await options.executor.run(
-      { ...job, ...(mayBeKnown && { isSearch: true, startsAnew: true }) },
+      mayBeKnown ? { ...job, kind: 'search', startsAnew: true } : { ...job, kind: 'test' },
       options.signal,
     )
     const violation = mayBeKnown && findViolation(result)

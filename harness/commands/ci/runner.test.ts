@@ -1,7 +1,8 @@
 /** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { Job, RunResult } from '../../executor/executor.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Job } from '../../executor/job.ts'
 import type { Case } from './case.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { makeCase, makeResult } from './testing/cases.ts'

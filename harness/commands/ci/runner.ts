@@ -111,7 +111,7 @@ class Attempts {
     if (record?.outcome !== 'violation' || last?.run === undefined || isSearch(one)) return
     const share = await measureReproduction({
       executor,
-      jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
+      jobs: repeatJob({ kind: 'test', spec: last.run, keep: 'never' }, config.again),
       isEnough: () => !timeBudget.fits(one),
       onResult: ({ verdict: { outcome } }) => printLine(`repeated   ${one.name}: ${outcome}`),
       signal: this.ending,
@@ -141,8 +141,7 @@ class Attempts {
       this.running.onRecord?.(this.one, recordRunningHunt(this.one, progress, folder))
     const record = await hunt({ ...request, onPage }, this.ending).then(
       (report) => ({ ...recordHunt(request, report, folder), name, place }),
-      (error: unknown) =>
-        recordCase(this.one, failedResult({ spec: this.one.run, keep: 'never' }, classifyError(error))),
+      (error: unknown) => recordCase(this.one, failedResult({ spec: this.one.run }, classifyError(error))),
     )
     const isStopped = record.outcome === 'interrupted' && !signal.aborted
     // A hunt that the budget has stopped still says how far it has got.

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { commandIn } from '../../testing/command.ts'
 import { queueEnv, startQueue, type TestQueue } from '../../testing/queue.ts'
-import type { Job } from '../executor.ts'
+import type { Job } from '../job.ts'
 import { packJobResult, unpackJobResult } from './delivery.ts'
 import { signJob } from './jobs.ts'
 import { NO_PERMISSION_MESSAGE } from './permission.ts'
@@ -51,7 +51,7 @@ const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
     operationTimeoutMs: 500,
     placement: 'spread',
   }
-  return { spec: { ...spec, ...faults, ...fields } as Job['spec'], keep: 'never', ...more }
+  return { kind: 'test', spec: { ...spec, ...faults, ...fields } as Job['spec'], keep: 'never', ...more }
 }
 
 /** Builds a malicious job that starts a program. The tests put it into the queue for simulations. */

@@ -1,7 +1,8 @@
 /** Jobs as BullMQ stores them. Only a job's data is signed, so its name and state may be forged. */
 import type { Queue } from 'bullmq'
 import { z } from 'zod'
-import { describeRun, type Job } from '../executor.ts'
+import { describeRun } from '../executor.ts'
+import type { Job } from '../job.ts'
 import { BadEntry, parseEntry } from './entries.ts'
 import { jobKey, jobSchema } from './protocol.ts'
 import type { SignedConnection } from './redis.ts'

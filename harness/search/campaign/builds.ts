@@ -11,7 +11,8 @@ import { isInside, relativePath } from '../../../results/platform.ts'
 import { compareVersions, findVersion, listSystemVersions } from '../../backends/shared/versions.ts'
 import { UsageError } from '../../base/errors.ts'
 import { git } from '../../executor/checkout.ts'
-import { describeResult, type Executor, type Job } from '../../executor/executor.ts'
+import { describeResult, type Executor } from '../../executor/executor.ts'
+import type { Job } from '../../executor/job.ts'
 import { measureReproduction, reproduces, withSeeds } from '../../executor/reproduction.ts'
 import type { System } from '../../plugin/system.ts'
 import { breaksRule, type CheckOptions, checkFinding, type PlannedFinding } from '../guard/check.ts'
@@ -120,15 +121,15 @@ export const searchBuilds =
 
 const makeJob = async ({ version, image, commit }: Build, options: BuildOptions): Promise<Job> => {
   const { spec } = options
-  const keep = 'unless-valid'
+  const job = { kind: 'test', keep: 'unless-valid' } as const
   if (commit !== undefined)
     return {
+      ...job,
       spec: await withRelativePaths(spec),
-      keep,
       commit: { hash: commit, ...omitUndefined({ build: options.build }) },
     }
   const { systemVersion: _, image: __, ...plain } = spec
-  return { spec: { ...plain, ...omitUndefined({ image, systemVersion: version }) }, keep }
+  return { ...job, spec: { ...plain, ...omitUndefined({ image, systemVersion: version }) } }
 }
 
 /** Makes paths into the user's repository relative, so that they resolve inside the checkout of the tested commit. */

@@ -16,11 +16,14 @@ import { visitRules } from '../../../checkers/rules/visits.ts'
 import { testsProgram } from '../../../results/contracts/backends.ts'
 import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
-import { makeSearchJob } from '../../executor/executor.ts'
-import { toBranchJob } from '../loop/search.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import type { Executor, RunResult } from '../../executor/executor.ts'
+import { makeSearchJob, toBranchJob } from '../../executor/job.ts'
+import { withoutFaults } from '../../experiments/control.ts'
+import { ask, type Experiment, Experiments } from '../../experiments/experiments.ts'
 import { toTimeline } from '../minimize/timeline.ts'
 import type { Violation } from '../minimize/violation.ts'
-import { type Disturbance, type ExperimentContext, findDisturbance, isSameDisturbance, isSmall } from './disturbance.ts'
+import { type Disturbance, findDisturbance, isSameDisturbance, isSmall } from './disturbance.ts'
 import {
   compareFailures,
   compareLosses,
@@ -49,8 +52,17 @@ const toLikeness = (evidence: boolean | undefined): Likeness =>
 
 const isOfStore = (run: RunRecord): boolean => testsProgram(run) && run.nodes === 1
 
+interface ExperimentContext {
+  readonly executor: Pick<Executor, 'run'>
+  readonly catalog: Pick<Catalog, 'faults' | 'workloads'>
+  readonly signal: AbortSignal
+}
+
+const listBrokenRules = ({ verdict }: RunResult): readonly BrokenRule[] =>
+  verdict.anomalies.map(({ checker, type }) => ({ checker, type }))
+
 export class Causes {
-  private readonly disturbances = new WeakMap<RunRecord, Promise<Disturbance | undefined>>()
+  private readonly experiments = new Experiments<RunResult>()
 
   constructor(private readonly context: ExperimentContext) {}
 
@@ -71,7 +83,7 @@ export class Causes {
   }
 
   findDisturbance(violation: Violation): Promise<Disturbance | undefined> {
-    return this.disturbances.getOrInsertComputed(violation.run, () => findDisturbance(violation, this.context))
+    return this.conduct(findDisturbance(violation, this.context.catalog))
   }
 
   /** Whether a run is valid without its faults. A delay does not count, if two calls may race. */
@@ -87,14 +99,18 @@ export class Causes {
 
   /** Whether the run still breaks its rule without these kinds of faults. */
   async showsWithout(violation: Violation, kinds: readonly string[]): Promise<boolean> {
-    const { executor, signal } = this.context
     const whole = isSmall(violation.run) ? violation.run : toTimeline(violation, 'planned')
-    const episodes = whole.schedule.episodes.filter((one) => !overlap(listFaultKinds([one]), kinds))
-    const faults = [...new Set(episodes.map(({ fault }) => fault))]
-    const run = { ...whole, faults, lenientFaults: true, schedule: { ...whole.schedule, episodes } }
-    const isBranch = backends[run.backend].recordsEvents
-    const job = isBranch ? toBranchJob(run, true) : { ...makeSearchJob(run), keep: 'never' as const, isPlanned: true }
-    return (await executor.run(job, signal)).verdict.anomalies.some((one) => isSameRule(one, violation.anomaly))
+    const run = withoutFaults({ ...whole, lenientFaults: true }, (one) => !!overlap(listFaultKinds([one]), kinds))
+    const broken = await this.conduct(ask({ run, purpose: 'the same run without some faults', read: listBrokenRules }))
+    return broken.some((one) => isSameRule(one, violation.anomaly))
+  }
+
+  private conduct<Conclusion>(experiment: Experiment<RunResult, Conclusion>): Promise<Conclusion> {
+    const { executor, signal } = this.context
+    return this.experiments.conduct(experiment, (run) => {
+      const whole = { ...makeSearchJob(run), keep: 'never', isPlanned: true } as const
+      return executor.run(backends[run.backend].recordsEvents ? toBranchJob(run, true) : whole, signal)
+    })
   }
 
   private async compareAnomalies(earlier: Violation, later: Violation): Promise<Likeness> {

@@ -349,7 +349,7 @@ class FindingSearch {
     const { executor, signal } = this.options
     // A run of a search has no report of its traffic, and a simulated one has no files.
     const isExact = backends[this.plan.backend].isDeterministic
-    const stored = isExact ? await executor.run({ spec: found.run!, keep: 'always' }, signal) : found
+    const stored = isExact ? await executor.run({ kind: 'replay', spec: found.run!, keep: 'always' }, signal) : found
     const result = stored.verdict.outcome === 'violation' ? stored : found
     const state = breaksRule(found, this.finding.rule) ? 'moved' : 'other'
     const what = state === 'moved' ? 'the bug is still there' : 'there is another violation'

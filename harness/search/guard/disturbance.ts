@@ -4,13 +4,14 @@
  * Example: a lost answer to `POST /charges` makes a worker send it again, and so does a kill at the next `UPDATE`. That
  * is one cause. A kill after which `POST /charges` is never sent is another one, although it is the same request.
  */
-import type { RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
-import type { Executor } from '../../executor/executor.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { withoutFaults } from '../../experiments/control.ts'
+import { ask, type Experiment } from '../../experiments/experiments.ts'
 import type { SentRequest } from '../../plugin/capabilities/requests.ts'
-import { toBranchJob } from '../loop/search.ts'
 import { findProofCalls, withCalls } from '../minimize/reductions.ts'
 import { toTimeline } from '../minimize/timeline.ts'
 import type { Violation } from '../minimize/violation.ts'
@@ -30,14 +31,10 @@ export interface Disturbance {
   readonly isCoarse?: true
 }
 
-export interface ExperimentContext {
-  readonly executor: Pick<Executor, 'run'>
-  readonly catalog: Pick<Catalog, 'faults' | 'workloads'>
-  readonly signal: AbortSignal
-}
+type Comparison = Experiment<RunResult, Disturbance | undefined>
 
 interface Traffic {
-  readonly verdict: VerdictRecord
+  readonly isViolation: boolean
   readonly hit: readonly string[]
   readonly counts: ReadonlyMap<string, number>
   readonly late: readonly string[]
@@ -45,14 +42,10 @@ interface Traffic {
 
 export const isSmall = ({ schedule: { calls } }: RunRecord): boolean => calls !== undefined && calls.length <= MAX_CALLS
 
-export const withoutFaults = (run: RunRecord): RunRecord => ({
-  ...run,
-  faults: [],
-  schedule: { ...run.schedule, episodes: [] },
-})
+const countWrites = (run: RunRecord): Experiment<RunResult, Traffic> =>
+  ask({ run, purpose: 'a run whose requests are counted', read: (result: RunResult) => readTraffic(run, result) })
 
-const countWrites = async (run: RunRecord, { executor, signal }: ExperimentContext): Promise<Traffic> => {
-  const { recording, verdict } = await executor.run(toBranchJob(run, true), signal)
+const readTraffic = (run: RunRecord, { recording, verdict }: RunResult): Traffic => {
   // The final probe makes other calls after faults than without them.
   const { endS = Infinity } = recording ?? {}
   const events = recording?.events.filter(({ at }) => at >= 0 && at <= endS) ?? []
@@ -60,7 +53,7 @@ const countWrites = async (run: RunRecord, { executor, signal }: ExperimentConte
     `${findGroup(run, from)} to ${findGroup(run, to)}: ${words}`
   const writes = events.filter((one) => one.type === 'request').filter((one) => !one.isRead && one.from !== 'clients')
   return {
-    verdict,
+    isViolation: verdict.outcome === 'violation',
     hit: events.flatMap((one) => (one.type === 'trap' && one.request ? name(one.request) : [])),
     counts: tally(writes.map(name)),
     late: writes.filter(({ at }) => at > (run.timeLimitS + endS) / 2).map(name),
@@ -71,30 +64,27 @@ const countWrites = async (run: RunRecord, { executor, signal }: ExperimentConte
  * Of a large run, only the calls of the proof are repeated, unless they show no violation alone. Undefined if there is
  * no disturbance.
  */
-export const findDisturbance = async (
-  violation: Violation,
-  context: ExperimentContext,
-): Promise<Disturbance | undefined> => {
+export function* findDisturbance(violation: Violation, catalog: Pick<Catalog, 'faults'>): Comparison {
   const { backend, faults } = violation.run
   if (!backends[backend].recordsEvents || faults.length === 0) return undefined
   // The requests of replicas differ after any fault. Those of an application follow from its actions.
-  if (!hasActions(violation) && !faults.some((name) => context.catalog.faults.get(name)!.needs.includes('requests')))
+  if (!hasActions(violation) && !faults.some((name) => catalog.faults.get(name)!.needs.includes('requests')))
     return undefined
-  if (isSmall(violation.run)) return compareWithControl(violation.run, context)
+  if (isSmall(violation.run)) return yield* compareWithControl(violation.run)
   const timeline = toTimeline(violation, 'planned')
   const proof = withCalls(timeline, findProofCalls(violation))
-  const ofProof = isSmall(proof) ? await compareWithControl(proof, context) : undefined
+  const ofProof = isSmall(proof) ? yield* compareWithControl(proof) : undefined
   if (ofProof !== undefined) return ofProof
-  const whole = await compareWithControl(violation.run.schedule.calls ? violation.run : timeline, context)
+  const whole = yield* compareWithControl(violation.run.schedule.calls ? violation.run : timeline)
   return whole && { ...whole, isCoarse: true }
 }
 
-const compareWithControl = async (run: RunRecord, context: ExperimentContext): Promise<Disturbance | undefined> => {
-  const { verdict, hit, counts } = await countWrites(run, context)
-  if (verdict.outcome !== 'violation') return undefined
+function* compareWithControl(run: RunRecord): Comparison {
+  const { isViolation, hit, counts } = yield* countWrites(run)
+  if (!isViolation) return undefined
   const { calls = [] } = run.schedule
   // The two runs differ in length, so requests that go on while the system settles say nothing.
-  const { counts: usual, late } = await countWrites(withoutFaults(run), context)
+  const { counts: usual, late } = yield* countWrites(withoutFaults(run))
   const compared = [...usual].filter(([kind, times]) => times <= MAX_COUNT + 2 * calls.length && !late.includes(kind))
   const select = (sign: number): readonly string[] =>
     compared.flatMap(([kind, times]) => (Math.sign((counts.get(kind) ?? 0) - times) === sign ? kind : []))

@@ -6,7 +6,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
-import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { makeSearchJob } from '../../executor/job.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
 import { Causes, isSameRule, type Likeness } from './causes.ts'
 import {

@@ -21,7 +21,7 @@ export class ExcusedRuns {
     for (const { name } of fresh) this.kept.add(name)
     const { folder } = result.folder
       ? result
-      : await executor.run({ spec: run, isPlanned: true, keep: 'always' }, signal)
+      : await executor.run({ kind: 'replay', spec: run, isPlanned: true, keep: 'always' }, signal)
     if (folder === undefined) return result
     const named = excuses.map((one) => (fresh.includes(one) ? { ...one, run: shortenPath(folder) } : one))
     return { ...result, verdict: { ...result.verdict, excuses: named } }

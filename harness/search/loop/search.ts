@@ -19,14 +19,8 @@ import { omitUndefined } from '../../../results/defined.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
-import {
-  describeResult,
-  describeRun,
-  type Executor,
-  type Job,
-  makeSearchJob,
-  type RunResult,
-} from '../../executor/executor.ts'
+import { describeResult, describeRun, type Executor, type RunResult } from '../../executor/executor.ts'
+import { type Job, makeSearchJob, toBranchJob } from '../../executor/job.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import { withExcuses } from '../../judge/record.ts'
 import type { PrintLine } from '../../run/progress.ts'
@@ -83,14 +77,6 @@ export interface SearchOptions {
 const MAX_ERRORS = 3
 
 const toFreshJob = (run: RunRecord): Job => ({ ...makeSearchJob(run), isPlanned: true, startsAnew: true })
-
-/** A job that shares its start with others. */
-export const toBranchJob = (run: RunRecord, isSmall: boolean): Job => ({
-  ...makeSearchJob(run),
-  ...(isSmall && { keep: 'never' }),
-  isPlanned: true,
-  isRecorded: true,
-})
 
 export const toKnownExcuse = ({ anomalies }: RunResult['verdict']): UsedExcuse => ({
   name: 'known-finding',

@@ -10,7 +10,7 @@ import type { RunRecord } from '../../../results/contracts/run.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import type { ExecutedCodeInfo } from '../../backends/controls.ts'
 import { monotonicMs } from '../../base/clock.ts'
-import { type Executor, makeSearchJob } from '../../executor/executor.ts'
+import type { Executor } from '../../executor/executor.ts'
 
 const MAX_LINES = 10
 const MAX_REPEATED = 20
@@ -48,7 +48,7 @@ export class FunctionCoverage {
     if (this.candidates.length > 0)
       printLine('the search has ended; repeating some runs, to see which functions they reach')
     for (const { run } of this.candidates) {
-      const job = { ...makeSearchJob(run), keep: 'never', isPlanned: true, startsAnew: true, coversNode: true } as const
+      const job = { kind: 'coverage', spec: run, keep: 'never', isPlanned: true } as const
       const { code, verdict } = await executor.run(job, signal)
       if (verdict.valid === false) return `seed ${run.seed}: ${verdict.anomalies[0]?.summary}`
       this.merge(code)

@@ -2,7 +2,7 @@ import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../../results/testing/folders.ts'
-import { toBranchJob } from '../loop/search.ts'
+import { toBranchJob } from '../../executor/job.ts'
 import { type Code, describeFaults, hunt, openWorker, target } from '../testing/worker.ts'
 import { HuntMemory } from './memory.ts'
 import type { Shard } from './order.ts'

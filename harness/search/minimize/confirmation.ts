@@ -41,7 +41,7 @@ const repeat = async (
 ): Promise<{ readonly isShown: boolean; readonly runs: number } | string> => {
   const end = monotonicMs() + TRIAL_MS
   let runs = 0
-  for (const job of withSeeds({ spec, keep: 'never' }, count)) {
+  for (const job of withSeeds({ kind: 'test', spec, keep: 'never' }, count)) {
     const { verdict } = await runner.run(job, signal)
     if (verdict.anomalies.some(({ type }) => type === anomaly)) return { isShown: true, runs: runs + 1 }
     const problem = signal.aborted ? 'interrupted' : listErrorReasons(verdict)[0]?.message

@@ -29,7 +29,7 @@ export const checkReplayDeterminism = async (
   signal: AbortSignal,
   passingLog?: string,
 ): Promise<DeterminismResult & { readonly replay?: RunResult }> => {
-  const job = { spec: violation.run, keep: 'always', isTraced: true } as const
+  const job = { kind: 'replay', spec: violation.run, keep: 'always', isTraced: true } as const
   const replays = await Promise.all([
     executor.run({ ...job, passingLog }, signal),
     executor.run({ ...job, withoutReport: true }, signal),

@@ -65,7 +65,10 @@ export const storeFinding = async (
 ): Promise<Finding> => {
   const result =
     smallest.result.folder === undefined || passingLog !== undefined
-      ? await executor.run({ spec: smallest.run, keep: 'always', passingLog }, new AbortController().signal)
+      ? await executor.run(
+          { kind: 'replay', spec: smallest.run, keep: 'always', passingLog },
+          new AbortController().signal,
+        )
       : smallest.result
   const { run, verdict, folder, report } = result
   if (!run || !folder || !report || verdict.outcome !== 'violation')

@@ -5,7 +5,8 @@ import { INTERRUPTION } from '../../../results/contracts/outcome.ts'
 import { sampleRun } from '../../../results/report/sample.test-helper.ts'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { loadCatalog } from '../../base/catalog.ts'
-import { type Executor, failedResult, type Job } from '../../executor/executor.ts'
+import { type Executor, failedResult } from '../../executor/executor.ts'
+import type { Job } from '../../executor/job.ts'
 import { ExecutorCandidateRunner } from './minimize.ts'
 
 const root = createTestFolder()

@@ -11,15 +11,11 @@ import { updateLatestLink } from '../../../results/store.ts'
 import { backends, isQuick } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
-import {
-  describeResult,
-  describeRun,
-  type Executor,
-  type Job,
-  makeSearchJob,
-  type RunResult,
-} from '../../executor/executor.ts'
+import { describeResult, describeRun, type Executor, type RunResult } from '../../executor/executor.ts'
+import { type Job, makeSearchJob } from '../../executor/job.ts'
 import { measureReproduction, reproduces } from '../../executor/reproduction.ts'
+import { Experiments } from '../../experiments/experiments.ts'
+import { findPassingLog } from '../../experiments/neighbours.ts'
 import type { PrintLine } from '../../run/progress.ts'
 import { measureVariants } from '../guard/evidence.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'
@@ -29,7 +25,6 @@ import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
 import { minimizeHastily } from './hasty.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
-import { findPassingLog } from './passing-run.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { simulationStrategy } from './simulation-passes.ts'
@@ -133,7 +128,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const isLate = clock() >= begun + reducingMs
   printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const measured = await measure(smallest, options, begun + limitMs - now())
-  const passingLog = isDeterministic ? await findPassingLog(smallest.run, candidates, signal) : undefined
+  const passingLog = isDeterministic ? await candidates.findPassingLog(smallest.run) : undefined
   const checked = dependsOnMachine ? await checkReplayDeterminism(smallest, candidates, signal, passingLog) : undefined
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
   candidates.removeFoldersExcept(result.folder)
@@ -265,6 +260,13 @@ export class ExecutorCandidateRunner implements CandidateRunner {
     const result = await this.options.executor.run(job, signal)
     if (result.folder !== undefined) this.folders.push(result.folder)
     return result
+  }
+
+  findPassingLog(finding: RunRecord): Promise<string | undefined> {
+    return new Experiments<RunResult>().conduct(
+      findPassingLog(finding, (run) => this.isPossible(run)),
+      (spec) => this.run({ kind: 'replay', spec, keep: 'always', withoutReport: true }, this.options.signal),
+    )
   }
 
   isPossible(run: RunRecord): boolean {

@@ -1,7 +1,8 @@
 /** A made-up worker for tests of searches. Each call sends some requests, and the real faults list their points. */
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
-import type { Job, RunResult } from '../../executor/executor.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Job } from '../../executor/job.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import type { CheckOptions } from '../guard/check.ts'

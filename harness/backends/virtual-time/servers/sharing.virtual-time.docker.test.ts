@@ -45,7 +45,7 @@ test.each([
       }
       const context = { store, limits: DEFAULT_CHECK_LIMITS, signal: new AbortController().signal }
       const { folder, verdict } = await runner.run(
-        { spec: spec as unknown as RunSpec, keep: 'always', isSearch },
+        { spec: spec as unknown as RunSpec, keep: 'always', kind: isSearch ? 'search' : 'test' },
         context,
       )
       expect(verdict.outcome, verdict.reasons[0]?.message).not.toBe('error')

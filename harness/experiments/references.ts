@@ -1,4 +1,4 @@
-/** Executes the references of a visit (`checkers/data-types/invariants/visits/`), and keeps them for later runs. */
+/** The references of a visit, and the same run with a longer wait (`checkers/data-types/invariants/visits/`). */
 import type { History } from '../../checkers/core/history/history.ts'
 import { type AtomicSettings, judgeVisit } from '../../checkers/data-types/invariants/visits/atomic.ts'
 import { readLateReads, readView } from '../../checkers/data-types/invariants/visits/orders.ts'
@@ -7,11 +7,11 @@ import { NOT_RUN, type ReferenceResult } from '../../checkers/data-types/invaria
 import { type ReferenceRequest, SHIFTED_SEED } from '../../checkers/data-types/invariants/visits/variants.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/contracts/outcome.ts'
-import { parameterValues } from '../../results/contracts/parameter-values.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
 import { allowsExtraWait } from '../run/generators/patience.ts'
+import { ask, type Experiment, toPlan } from './experiments.ts'
 
 const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
 /** A reference must not time out. */
@@ -45,40 +45,51 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, request: ReferenceR
   }
 }
 
-type Execute = (run: RunRecord) => Promise<{ readonly history: History; readonly reasons: readonly Reason[] }>
+/** An executed run. `reasons` says what has gone wrong around it. */
+export interface Executed {
+  readonly history: History
+  readonly reasons: readonly Reason[]
+}
 
-export class References {
-  private readonly known = new Map<string, ReferenceResult>()
-
-  /** Returns what the history of a run must record, so that each later check gives the same verdict. */
-  async collect(run: RunRecord, history: History, visit: AtomicSettings, execute: Execute): Promise<Observation[]> {
-    const { userSystem, variables, seed, startDate, nodes, options, image } = run
-    const used = new Map<string, Observation>()
-    const judging = judgeVisit(history, visit)
-    for (let next = judging.next(); !next.done;) {
-      const request = next.value
-      const isOwn = request.watch === 'own-run'
-      const own = isOwn && [parameterValues.parse(run), run.schedule]
-      const key = JSON.stringify([userSystem, variables, seed, startDate, nodes, options, image, request, own])
-      const fetch = async (): Promise<ReferenceResult> => {
-        if (isOwn && !allowsExtraWait(run)) return NOT_RUN
-        const planned = isOwn ? run : planReference(run, request)
-        return readResult(await execute(request.watch ? withExtraWait(planned) : planned), visit, request)
-      }
-      const result = this.known.get(key) ?? (await fetch())
-      // A failure may be an interruption, so the next run tries again.
-      if (typeof result !== 'string') this.known.set(key, result)
-      used.set(key, { kind: 'reference', request, result })
-      next = judging.next(result)
-    }
-    return [...used.values()]
+/** Executes what the checker of visits asks for, until it has a verdict. */
+export function* observeReferences(
+  run: RunRecord,
+  history: History,
+  visit: AtomicSettings,
+): Experiment<Executed, Observation[]> {
+  const used = new Map<string, Observation>()
+  const judging = judgeVisit(history, visit)
+  for (let next = judging.next(); !next.done;) {
+    const request = next.value
+    const result = yield* askForReference(run, visit, request)
+    used.set(JSON.stringify(request), { kind: 'reference', request, result })
+    next = judging.next(result)
   }
+  return [...used.values()]
+}
+
+function* askForReference(
+  run: RunRecord,
+  visit: AtomicSettings,
+  request: ReferenceRequest,
+): Experiment<Executed, ReferenceResult> {
+  const isOwn = request.watch === 'own-run'
+  if (isOwn && !allowsExtraWait(run)) return NOT_RUN
+  const planned = isOwn ? run : planReference(run, request)
+  const { userSystem, variables, seed, startDate, nodes, options, image } = run
+  return yield* ask({
+    run: request.watch ? withExtraWait(planned) : planned,
+    purpose: `the same calls ${request.watch ? 'and waiting longer' : 'one at a time, without faults'}`,
+    // Runs with other faults share their references.
+    key: [request, isOwn ? toPlan(run) : [userSystem, variables, seed, startDate, nodes, options, image]],
+    read: (executed: Executed) => readResult(executed, visit, request),
+  })
 }
 
 const withExtraWait = (run: RunRecord): RunRecord => ({ ...run, schedule: { ...run.schedule, extraWait: 'always' } })
 
 const readResult = (
-  { history, reasons }: Awaited<ReturnType<Execute>>,
+  { history, reasons }: Executed,
   visit: AtomicSettings,
   { watch }: ReferenceRequest,
 ): ReferenceResult => {

@@ -1,12 +1,12 @@
 /** Finds the run that is nearest to a finding and has no violation. Reports show where the two part. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RunRecord } from '../../../results/contracts/run.ts'
-import { VACUOUS } from '../../../results/report/findings.ts'
-import { MESSAGE_LOG, OMITTED_EPISODE } from '../../../results/report/message-lines.ts'
-import { files } from '../../../results/store.ts'
-import { formatMessageLine } from '../../backends/shared/message-log.ts'
-import type { Executor } from '../../executor/executor.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
+import { VACUOUS } from '../../results/report/findings.ts'
+import { MESSAGE_LOG, OMITTED_EPISODE } from '../../results/report/message-lines.ts'
+import { files } from '../../results/store.ts'
+import { formatMessageLine } from '../backends/shared/message-log.ts'
+import { ask, type Experiment } from './experiments.ts'
 
 interface Neighbour {
   /** The episode that it lacks. */
@@ -50,22 +50,30 @@ const listNeighbours = (run: RunRecord): readonly Neighbour[] => [
   ...withoutOverlap(run),
 ]
 
+interface Stored {
+  readonly verdict: VerdictRecord
+  readonly folder?: string
+}
+
+/** Undefined unless the run has passed. Its `messages` are absent if the backend logs none. */
+const readPassing = ({ verdict, folder }: Stored): { readonly messages?: string } | undefined => {
+  // So small a run often tests too little to be valid. It is enough that its checkers have ended without an anomaly.
+  if (verdict.valid === false || !verdict.reasons.every(({ code }) => VACUOUS.includes(code))) return undefined
+  const log = folder && join(folder, files.logs, MESSAGE_LOG)
+  return log && existsSync(log) ? { messages: readFileSync(log, 'utf8') } : {}
+}
+
 /** Returns the text of `PASSING_LOG`, or undefined if no neighbour of the run passes. */
-export const findPassingLog = async (
+export function* findPassingLog(
   finding: RunRecord,
-  runner: Pick<Executor, 'run'> & { isPossible(run: RunRecord): boolean },
-  signal: AbortSignal,
-): Promise<string | undefined> => {
-  const neighbours = listNeighbours(finding).filter(({ run }) => runner.isPossible(run))
+  isPossible: (run: RunRecord) => boolean,
+): Experiment<Stored, string | undefined> {
+  const neighbours = listNeighbours(finding).filter(({ run }) => isPossible(run))
   for (const { omitted, run } of neighbours.slice(0, MAX_TRIES)) {
-    const { verdict, folder } = await runner.run({ spec: run, keep: 'always', withoutReport: true }, signal)
-    const log = join(folder ?? '', files.logs, MESSAGE_LOG)
-    // So small a run often tests too little to be valid. It is enough that its checkers have ended without an anomaly.
-    const isJudged = verdict.reasons.every(({ code }) => VACUOUS.includes(code))
-    if (verdict.valid === false || !isJudged) continue
-    if (folder === undefined || !existsSync(log)) return undefined
+    const passing = yield* ask({ run, purpose: 'a similar run that may pass', read: readPassing })
+    if (passing === undefined) continue
     const note = omitted === undefined ? '' : formatMessageLine(0, `schism : ${OMITTED_EPISODE} ${omitted}`)
-    return note + readFileSync(log, 'utf8')
+    return passing.messages === undefined ? undefined : note + passing.messages
   }
   return undefined
 }

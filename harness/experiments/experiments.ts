@@ -1,0 +1,50 @@
+/**
+ * An experiment learns a fact by executing other runs: the same run without a fault, the same calls one at a time. It
+ * is a generator that only asks for runs and concludes from them. One loop executes them, each once.
+ */
+import { hasReason, listErrorReasons } from '../../results/contracts/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
+import { computeDigest } from '../base/digest.ts'
+
+interface Question<Result, Answer = unknown> {
+  readonly run: RunRecord
+  /** Names the run for the user. One purpose has one way to read a result. */
+  readonly purpose: string
+  /** All that the answer depends on; absent: the run's plan. */
+  readonly key?: unknown
+  /** The answer is kept, and the result is not. */
+  read(result: Result): Answer
+}
+
+export type Experiment<Result, Conclusion> = Generator<Question<Result>, Conclusion, unknown>
+
+type Execute<Result> = (run: RunRecord, purpose: string) => Promise<Result>
+
+/** The smallest experiment, of which the others are made with `yield*`. */
+export function* ask<Result, Answer>(question: Question<Result, Answer>): Experiment<Result, Answer> {
+  return (yield question) as Answer
+}
+
+/** Two executions of one plan differ in these fields. */
+export const toPlan = (run: RunRecord): object => ({ ...run, id: '', startedAt: '', clockOrigin: '', command: '' })
+
+export class Experiments<Result extends { readonly verdict: VerdictRecord }> {
+  private readonly answers = new Map<string, unknown>()
+
+  async conduct<Conclusion>(experiment: Experiment<Result, Conclusion>, execute: Execute<Result>): Promise<Conclusion> {
+    let next = experiment.next()
+    while (!next.done) next = experiment.next(await this.answer(next.value, execute))
+    return next.value
+  }
+
+  private async answer({ run, purpose, key, read }: Question<Result>, execute: Execute<Result>): Promise<unknown> {
+    const digest = computeDigest(JSON.stringify([purpose, key ?? toPlan(run)]))
+    if (this.answers.has(digest)) return this.answers.get(digest)
+    const result = await execute(run, purpose)
+    const answer = read(result)
+    // A failure says nothing about the run, so the next question executes it again.
+    const hasFailed = listErrorReasons(result.verdict).length > 0 || hasReason(result.verdict, 'interrupted')
+    if (!hasFailed) this.answers.set(digest, answer)
+    return answer
+  }
+}
