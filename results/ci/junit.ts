@@ -44,15 +44,16 @@ const buildDocument = (record: CiRecord, cases: number, detail: number): string 
     ...record.problems.map(({ message }) => message),
     ...(left > 0 ? [`${left} more tests are only in ci.json`] : []),
   ]
-  const suites = [
-    ...problems.map((problem) => suiteOf(record, problemOf(problem))),
-    ...listed.map((one) => suiteOf(record, caseOf(one, detail))),
-  ]
-  return builder.build({
-    '?xml': { '@version': '1.0', '@encoding': 'UTF-8' },
-    testsuites: { testsuite: suites.map((suite, id) => ({ '@id': id, ...suite })) },
-  })
+  return formatSuites(record, [...problems.map(problemOf), ...listed.map((one) => caseOf(one, detail))])
 }
+
+type Origin = Pick<CiRecord, 'startedAt' | 'host'>
+
+export const formatSuites = (origin: Origin, suites: readonly Suite[]): string =>
+  builder.build({
+    '?xml': { '@version': '1.0', '@encoding': 'UTF-8' },
+    testsuites: { testsuite: suites.map((suite, id) => ({ '@id': id, ...suiteOf(origin, suite) })) },
+  })
 
 const builder = new XMLBuilder({
   ignoreAttributes: false,
@@ -62,7 +63,7 @@ const builder = new XMLBuilder({
 })
 
 /** A JUnit test suite. Each suite holds exactly one case. */
-interface Suite {
+export interface Suite {
   readonly name: string
   readonly classname: string
   readonly tookMs: number
@@ -80,14 +81,14 @@ interface ResultElement {
   readonly text: string
 }
 
-const suiteOf = (record: CiRecord, { name, classname, tookMs, properties, output = '', ended }: Suite): object => {
+const suiteOf = (origin: Origin, { name, classname, tookMs, properties, output = '', ended }: Suite): object => {
   const time = (tookMs / 1000).toFixed(3)
   const count = (kind: ResultElement['kind']): number => (ended?.kind === kind ? 1 : 0)
   return {
     '@name': nameOf(name),
     '@package': 'schism',
-    '@timestamp': record.startedAt.slice(0, 'yyyy-mm-ddThh:mm:ss'.length),
-    '@hostname': inLine(record.host).trim() || 'localhost',
+    '@timestamp': origin.startedAt.slice(0, 'yyyy-mm-ddThh:mm:ss'.length),
+    '@hostname': inLine(origin.host).trim() || 'localhost',
     '@tests': 1,
     '@failures': count('failure'),
     '@errors': count('error'),

@@ -1,11 +1,8 @@
 /** Checks the ways to deploy schism that need root and take minutes. */
-import { join } from 'node:path'
 import type { Check, Part } from './part.ts'
-import { digest, root } from './sources.ts'
 
-const runScript = (name: string, argv: readonly string[], examples: readonly string[]): Check => ({
+const runScript = (name: string, argv: readonly string[]): Check => ({
   name,
-  digest: digest(examples.map((file) => join(root, 'examples', file))),
   run: async ({ exec }) => {
     const { exitCode } = await exec(argv)
     return { passed: exitCode === 0, note: `exit code ${exitCode}` }
@@ -17,11 +14,7 @@ export const deployments: Part = {
   // `schism clean` also removes unnamed images and cached disks, which another check may be about to use.
   runsAlone: true,
   checks: [
-    runScript('two controllers', [process.execPath, 'scripts/acceptance/two-controllers.mjs'], []),
-    runScript(
-      'swarm stack',
-      ['bash', 'scripts/acceptance/check-stack.sh'],
-      ['campaigns/stack.yml', 'campaigns/Dockerfile'],
-    ),
+    runScript('two controllers', [process.execPath, 'scripts/acceptance/two-controllers.mjs']),
+    runScript('swarm stack', ['bash', 'scripts/acceptance/check-stack.sh']),
   ],
 }

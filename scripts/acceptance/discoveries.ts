@@ -2,10 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
+import { root } from '../setup.mjs'
+import { ONE_OF_ONE } from './chance.ts'
 import { parseReplay } from './other-projects.ts'
 import type { Check } from './part.ts'
-import { countRunsToReproduce, runUntilReproduced } from './schism.ts'
-import { digest, root } from './sources.ts'
+import { runUntilReproduced } from './schism.ts'
 
 interface Expectation {
   /** Matches `type: summary` of the anomaly. */
@@ -44,17 +45,13 @@ export interface Command {
   /** The arguments, without those for the seed and the number of runs. */
   readonly argv: readonly string[]
   readonly seed: number
-  readonly runs: number
-  readonly plan: string | undefined
 }
 
 /** Finds the `schism test` commands on a page. */
 export const parseCommands = (page: string): readonly Command[] =>
   [...page.replaceAll(/\\\n/g, '').matchAll(/^npx schism (test .*)$/gm)].map(([, line]) => {
-    const read = (option: string) => line!.match(`--${option} +(\\S+)`)?.[1]
     const argv = line!.replaceAll(/ +--(seed|runs) \d+/g, '').split(/ +/)
-    const [seed, runs] = [Number(read('seed') ?? 1), Number(read('runs') ?? 1)]
-    return { system: argv[1]!, argv, seed, runs, plan: read('plan') }
+    return { system: argv[1]!, argv, seed: Number(/--seed +(\d+)/.exec(line!)?.[1] ?? 1) }
   })
 
 const folder = join(root, 'discoveries')
@@ -89,16 +86,13 @@ const discoveries = [...discoveryPages]
 export const listDiscoveryChecks = (system: string): readonly Check[] =>
   discoveries
     .filter((discovery) => discovery.system === system)
-    .map(({ name, argv, seed, runs, plan, shows, rate }) => ({
+    .map(({ name, argv, seed, shows, rate = ONE_OF_ONE }) => ({
       name,
-      digest: digest(plan === undefined ? [] : [join(root, plan)], [argv, seed]),
-      run: async (context) => {
-        const shown = await runUntilReproduced(context, {
+      run: (context) =>
+        runUntilReproduced(context, {
           argv,
           firstSeed: seed,
-          maxRuns: Math.max(runs, countRunsToReproduce(rate)),
+          rate,
           isWanted: ({ type, summary }) => shows.test(`${type}: ${summary}`),
-        })
-        return { passed: shown.seed !== undefined, note: shown.note }
-      },
+        }),
     }))

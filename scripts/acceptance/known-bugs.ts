@@ -1,33 +1,34 @@
 /** Replays the known bugs of a system, each on the affected version and on its control. */
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type KnownBug, readKnownBugs } from '../../results/contracts/known-bug.ts'
+import type { ViolationCount } from '../../results/sequential-test.ts'
+import { root } from '../setup.mjs'
+import { ONE_OF_ONE } from './chance.ts'
 import type { Check, Context, Outcome } from './part.ts'
-import { countRunsToReproduce, describeRun, runOnce, runUntilReproduced } from './schism.ts'
-import { digest, root } from './sources.ts'
+import { describeRun, runOnce, runUntilReproduced } from './schism.ts'
 
-const folder = join(root, 'corpus/known-bugs')
-const bugs = [...readKnownBugs(folder)]
+const bugs = [...readKnownBugs(join(root, 'corpus/known-bugs'))]
 
-/** What the file says about the runs, without prose, statistics and what only hunts use. */
-const readInputs = (name: string): unknown => {
-  const { title, source, fixedIn, isDocumented, recorded, virtualTime, ...inputs } = JSON.parse(
-    readFileSync(join(folder, `${name}.json`), 'utf8'),
-  )
-  return { ...inputs, virtualTime: virtualTime && { ...virtualTime, recorded: undefined } }
+/** The bugs that show less often beside other checks than their files say. */
+const LOWER_RATES: Readonly<Record<string, ViolationCount>> = {
+  'etcd-compaction-crash-loses-delete': { violations: 7, runs: 19 },
+  'etcd-future-watch-gets-old-changes': { violations: 9, runs: 15 },
+  'patroni-leader-key-overwritten': { violations: 6, runs: 11 },
+  'patroni-synchronous-mode-off': { violations: 6, runs: 14 },
+  'seaweedfs-lock-rings-differ': { violations: 7, runs: 12 },
 }
 
 const replay = async (context: Context, name: string, bug: KnownBug): Promise<Outcome> => {
   // Virtual time costs less, and does not depend on the speed of the host.
   const argv = ['replay', name, ...(bug.virtualTime ? ['--backend', 'virtual-time'] : [])]
   const { recorded } = bug.virtualTime ?? bug
-  const { seed, note } = await runUntilReproduced(context, {
+  const { passed, seed, note } = await runUntilReproduced(context, {
     argv,
     firstSeed: bug.virtualTime?.seed ?? 1,
-    maxRuns: countRunsToReproduce(recorded?.affected),
+    rate: LOWER_RATES[name] ?? recorded?.affected ?? ONE_OF_ONE,
     isWanted: ({ type }) => type === bug.anomaly,
   })
-  if (seed === undefined || bug.control === undefined) return { passed: seed !== undefined, note }
+  if (!passed || bug.control === undefined) return { passed, note }
   const control = await runOnce(context, [...argv, '--control'], seed)
   return { passed: control.outcome === 'valid', note: `${note}; control: ${describeRun(control)}` }
 }
@@ -37,6 +38,5 @@ export const listKnownBugChecks = (system: string): readonly Check[] =>
     .filter(([, bug]) => bug.system === system)
     .map(([name, bug]) => ({
       name: `known bug ${name}`,
-      digest: digest([], readInputs(name)),
       run: (context) => replay(context, name, bug),
     }))

@@ -1,39 +1,28 @@
 /** `npm run acceptance`: see `USAGE`, and "The acceptance run" in docs/concepts/architecture.md. */
-import { join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { removeLeftovers } from '../../harness/backends/docker/docker.ts'
 import { openEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { requirePlugIn } from '../../harness/base/catalog.ts'
 import { messageOf } from '../../harness/base/errors.ts'
-import { describeStatus, describeTotals } from './describe.ts'
 import { listParts } from './parts.ts'
-import { RECORDS, readStatuses, sortOldestFirst } from './records.ts'
+import { countEntries, describeEntry, locatePass, readEntries, UNCOMMITTED, writeJunit } from './pass.ts'
 import { runChecks } from './run.ts'
-import { describeCommit, digestEngine, root } from './sources.ts'
 
 const USAGE = `npm run acceptance -- [OPTION…] [PART…]
 
-Runs the checks whose result in corpus/acceptance/ is missing, stale or failed, the oldest first.
-After Ctrl-C, the same command resumes. Without a part, it takes all.
-Exits with 0 if every check has passed on this engine, and with --minutes if none has failed on it.
+Runs each check once for the commit that is checked out. Without a part, it takes all. After Ctrl-C, the same command
+resumes. A failure stays one; with uncommitted changes, each call starts anew. Exits with 0 if every check has passed.
+The results, junit.xml and the logs of failed checks are in results/runs/acceptance/COMMIT/.
 
-  --again       also run the checks that have passed on this engine
-  --minutes N   repeat the oldest checks that fit into this time
   --check TEXT  take only the checks whose name contains this text
   --jobs N      checks at the same time [default: 3]
-  --list        show the state of each check, and run nothing`
-
-const parsePositive = (option: string, text: string): number => {
-  if (Number(text) > 0) return Number(text)
-  throw new Error(`--${option} ${text}: expected a positive number`)
-}
+  --list        show the result of each check, and run nothing`
 
 const readRequest = async () => {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      again: { type: 'boolean', default: false },
-      minutes: { type: 'string' },
       check: { type: 'string', default: '' },
       jobs: { type: 'string', default: '3' },
       list: { type: 'boolean', default: false },
@@ -45,9 +34,9 @@ const readRequest = async () => {
   const parts = names.map((name) => requirePlugIn('part', all, name))
   if (!parts.some(({ checks }) => checks.some(({ name }) => name.includes(values.check))))
     throw new Error(`--check ${values.check}: no check has this in its name; --list shows all`)
-  const { minutes, jobs } = values
-  const limitMs = minutes === undefined ? undefined : parsePositive('minutes', minutes) * 60_000
-  return { ...values, parts, limitMs, jobs: parsePositive('jobs', jobs) }
+  const jobs = Number(values.jobs)
+  if (!(jobs > 0)) throw new Error(`--jobs ${values.jobs}: expected a positive number`)
+  return { ...values, all: [...all.values()], parts, jobs }
 }
 
 const request = await readRequest().catch((error: unknown) => {
@@ -62,38 +51,37 @@ if (request.help) {
 // The date can change the course of a run on virtual time.
 process.env.SCHISM_START_DATE ??= '2030-01-01'
 
-const { parts, jobs, limitMs } = request
-const engine = digestEngine()
-const readAll = () => parts.flatMap((part) => readStatuses(part, engine))
-const readNamed = () => readAll().filter(({ check }) => check.name.includes(request.check))
+const { all, parts, jobs } = request
+const pass = locatePass()
+const readSelected = () =>
+  readEntries(pass, all).filter(({ part, check }) => parts.includes(part) && check.name.includes(request.check))
 
 const interruption = new AbortController()
 if (!request.list) {
+  if (pass === UNCOMMITTED) rmSync(pass, { recursive: true, force: true })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
-  const isRepeated = request.again || limitMs !== undefined
-  const checks = readNamed().filter(({ state }) => isRepeated || state !== 'passed')
-  console.log(`${limitMs ? 'at most ' : ''}${checks.length} checks to run`)
-  await runChecks(sortOldestFirst(checks), {
+  const startedAt = new Date().toISOString()
+  console.log(`${countEntries(readSelected())}. The results go to ${pass}`)
+  writeJunit(pass, all, startedAt)
+  await runChecks(readSelected(), {
     jobs,
-    limitMs,
-    commit: describeCommit(),
-    engine,
-    records: RECORDS,
-    output: join(root, 'results/runs/acceptance'),
+    pass,
     signal: interruption.signal,
-    report: console.log,
+    report: (entry) => {
+      console.log(describeEntry(entry))
+      writeJunit(pass, all, startedAt)
+    },
   })
 }
 
 if (interruption.signal.aborted) {
   // Vitest ends without stopping the clusters of its tests.
   await removeLeftovers(openEngine(), { progress: console.log })
-  console.log('Interrupted. The same command without --again resumes.')
+  console.log(`Interrupted: ${countEntries(readSelected())}`)
   process.exit(130)
 }
-const named = readNamed()
-const failed = named.filter(({ state }) => state === 'failed')
-for (const status of request.list ? named : failed) console.log(describeStatus(status))
-for (const line of describeTotals(readAll())) console.log(line)
-const open = limitMs === undefined ? named.filter(({ state }) => state !== 'passed') : failed
+const selected = readSelected()
+const open = selected.filter(({ result }) => !result?.passed)
+for (const entry of request.list ? selected : open) console.log(describeEntry(entry))
+console.log(countEntries(selected))
 process.exitCode = open.length > 0 ? 1 : 0

@@ -5,9 +5,8 @@ const SCRIPT = 'cd discoveries/store\nnpm install\nnpx schism replay lost-write\
 const PAGE = ['```sh', `${SCRIPT}\`\`\``, '', '```text', 'read 1 at … although 2 was written', '```']
 const replay = parseReplay(PAGE.join('\n'))!
 
-test('a page gives the folder, the commands and the quoted output of its replay', () => {
+test('a page gives the commands and the quoted output of its replay', () => {
   expect(replay).toEqual({
-    folder: 'discoveries/store',
     script: SCRIPT,
     quotes: ['read 1 at', 'although 2 was written'],
   })

@@ -10,7 +10,6 @@ import { execa } from 'execa'
 import { runSupervised } from '../../harness/backends/virtual-time/testing/supervised.ts'
 import { messageOf } from '../../harness/base/errors.ts'
 import type { Part } from './part.ts'
-import { digest } from './sources.ts'
 
 const PYTHON_MODULES =
   'time select poll epoll selectors os posix mmap fcntl signal threading queue shutil resource socket subprocess asyncio'
@@ -102,7 +101,6 @@ export const otherSuites: Part = {
   name: 'other-suites',
   checks: SUITES.map((suite) => ({
     name: suite,
-    digest: digest([], suite),
     run: async ({ exec }) => {
       const { exitCode, stdout } = await exec([process.execPath, '--import', 'tsx', import.meta.filename, suite])
       return { passed: exitCode === 0, note: stdout.trim().split('\n').toReversed().join('; ') }

@@ -2,7 +2,7 @@
 
 export interface Outcome {
   readonly passed: boolean
-  /** One line for the record. */
+  /** One line for the console and the JUnit file. */
   readonly note: string
 }
 
@@ -19,15 +19,13 @@ export interface Context {
   exec(argv: readonly string[], env?: Readonly<Record<string, string>>): Promise<Finished>
 }
 
-/** The unit that is recorded, and at which an interrupted run resumes. */
+/** The unit that has a result, and at which an interrupted run resumes. */
 export interface Check {
   readonly name: string
-  /** A digest of what the check depends on besides the engine: its test file, its plan, its project. */
-  readonly digest: string
   run(context: Context): Promise<Outcome>
 }
 
-/** A real system, or another group of checks that share one record. */
+/** A real system, or another group of checks. */
 export interface Part {
   readonly name: string
   readonly checks: readonly Check[]

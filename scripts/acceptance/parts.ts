@@ -1,4 +1,4 @@
-/** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one needs a record. */
+/** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one gets its checks. */
 import { loadPlugIns } from '../../harness/base/catalog.ts'
 import { arm64 } from './arm64/part.ts'
 import { cgroupV2 } from './cgroup-v2/part.ts'

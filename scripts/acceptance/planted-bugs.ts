@@ -16,9 +16,9 @@ import { findingToRequest, readFinding } from '../../harness/run/request.ts'
 import { runInMemory } from '../../harness/run/simulate.ts'
 import { createChooser } from '../../harness/search/hunt/strategies.ts'
 import { formatPlan, makeFinding } from '../../harness/search/minimize/finding.ts'
+import { root } from '../setup.mjs'
 import type { Outcome, Part } from './part.ts'
 import { describeRun } from './schism.ts'
-import { digest, root } from './sources.ts'
 
 const REFERENCE = 'systems/reference'
 const MAX_RUNS = 300
@@ -72,7 +72,6 @@ export const plantedBugs = (name: string): Part => {
     .filter((file) => file.endsWith('.patch') && existsSync(locateFinding(file)))
     .map((patch): Part['checks'][number] => ({
       name: basename(patch, '.patch'),
-      digest: digest([patch, locateFinding(patch)]),
       run: ({ folder }) => replay(patch, folder),
     }))
   return { name, checks }

@@ -6,9 +6,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildRealImages } from '../../bench/hunting/real-images.ts'
 import type { RunSummary } from '../../harness/search/loop/coverage.ts'
-import type { Check, Context, Outcome, Part } from './part.ts'
+import { root } from '../setup.mjs'
+import type { Context, Outcome, Part } from './part.ts'
 import { describeRun, type RunResult, runSchism } from './schism.ts'
-import { digest, listSources, root } from './sources.ts'
 
 const FOLDER = join(root, 'corpus/real-applications')
 
@@ -56,11 +56,8 @@ export const realApplications: Part = {
   name: 'real-applications',
   // A hunt uses all cores, and its budget is a time.
   runsAlone: true,
-  checks: Object.entries(APPLICATIONS).map(
-    ([name, application]): Check => ({
-      name,
-      digest: digest([name, 'images'].flatMap((one) => listSources(join(FOLDER, one)))),
-      run: (context) => hunt(name, application, context),
-    }),
-  ),
+  checks: Object.entries(APPLICATIONS).map(([name, application]) => ({
+    name,
+    run: (context) => hunt(name, application, context),
+  })),
 }

@@ -1,25 +1,20 @@
-/** Runs checks and records their results. */
+/** Runs the checks of a pass that have no result yet. */
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { execa } from 'execa'
+import { root } from '../setup.mjs'
 import type { Context, Part } from './part.ts'
-import { addAttempt, type Status } from './records.ts'
-import { root } from './sources.ts'
+import { addResult, type Entry, type Result } from './pass.ts'
 
 export interface Settings {
   /** The number of checks that run at the same time. */
   readonly jobs: number
-  /** A check starts only if, by its last duration, it ends within this time. */
-  readonly limitMs?: number | undefined
-  /** What the attempts are recorded with. */
-  readonly commit: string
-  readonly engine: string
-  readonly records: string
-  /** The folder for the logs and the runs of failed checks. */
-  readonly output: string
+  /** The folder of the pass. */
+  readonly pass: string
   readonly signal: AbortSignal
-  report(line: string): void
+  /** Hears of each new result. */
+  report(entry: Entry): void
 }
 
 const MAX_NOTE_LENGTH = 300
@@ -56,48 +51,43 @@ const createContext = (folder: string, signal: AbortSignal): Context => {
   }
 }
 
-const runCheck = async ({ part, check }: Status, settings: Settings) => {
-  const { records, output, signal, commit, engine } = settings
-  const folder = join(output, part.name, check.name.replaceAll(' ', '-'))
-  const [at, begun] = [new Date().toISOString(), performance.now()]
+const runCheck = async ({ part, check, folder }: Entry, { pass, signal }: Settings): Promise<Result | undefined> => {
+  const begun = performance.now()
   const { passed, note: text } = await check
     .run(createContext(folder, signal))
     .catch((error: unknown) => ({ passed: false, note: String(error) }))
   if (signal.aborted) return undefined
   const seconds = Math.round((performance.now() - begun) / 1000)
   const note = stripVTControlCharacters(text).replaceAll(root, '.').slice(0, MAX_NOTE_LENGTH)
-  const attempt = { passed, at, seconds, commit, engine, digest: check.digest, note }
-  addAttempt(part, check, attempt, records)
+  const result = { part: part.name, check: check.name, passed, seconds, note }
+  addResult(pass, result)
   if (passed) rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
-  const line = `${part.name}: ${check.name} (${seconds} s): ${note}`
-  return passed ? `passed  ${line}` : `failed  ${line}\n    see ${folder}`
+  return result
 }
 
 /**
  * Returns the first check that may start now. Nothing overtakes a check that must run alone, or it would never start.
  */
-const chooseNext = (queue: readonly Status[], running: readonly Part[]): Status | undefined => {
+const chooseNext = (queue: readonly Entry[], running: readonly Part[]): Entry | undefined => {
   if (running.some(({ runsAlone }) => runsAlone)) return undefined
   const next = queue.find(({ part }) => !running.includes(part))
   return next?.part.runsAlone && running.length > 0 ? undefined : next
 }
 
 /**
- * Runs checks in the given order, whether or not some fail, and one of each part at a time. A check that `signal`
- * interrupts leaves no result.
+ * Runs the entries without a result in the given order, whether or not some fail, and one of each part at a time. A
+ * check that `signal` interrupts leaves no result.
  */
-export const runChecks = async (checks: readonly Status[], settings: Settings): Promise<void> => {
-  const { jobs, limitMs = Infinity, signal, report } = settings
-  const deadline = performance.now() + limitMs
+export const runChecks = async (entries: readonly Entry[], settings: Settings): Promise<void> => {
+  const { jobs, signal, report } = settings
   const running = new Map<Part, Promise<void>>()
-  let [queue, done] = [checks, 0]
-  const start = async (status: Status): Promise<void> => {
-    const line = await runCheck(status, settings)
-    running.delete(status.part)
-    if (line !== undefined) report(`[${++done}/${checks.length}] ${line}`)
+  let queue = entries.filter(({ result }) => result === undefined)
+  const start = async (entry: Entry): Promise<void> => {
+    const result = await runCheck(entry, settings)
+    running.delete(entry.part)
+    if (result !== undefined) report({ ...entry, result })
   }
   while (!signal.aborted) {
-    queue = queue.filter(({ last }) => performance.now() + (last?.seconds ?? 0) * 1000 < deadline)
     const next = running.size < jobs ? chooseNext(queue, [...running.keys()]) : undefined
     if (next !== undefined) {
       queue = queue.filter((other) => other !== next)

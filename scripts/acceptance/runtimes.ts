@@ -5,13 +5,12 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RunSummary } from '../../harness/search/loop/coverage.ts'
-import type { Check, Context, Outcome, Part } from './part.ts'
+import { root } from '../setup.mjs'
+import type { Context, Outcome, Part } from './part.ts'
 import { type RunResult, runSchism } from './schism.ts'
-import { digest, listSources, root } from './sources.ts'
 
 const FOLDER = join(root, 'corpus/runtimes')
 const RUNTIMES: readonly string[] = ['go', 'erlang', 'tokio', 'java', 'python', 'bun', 'musl']
-const SHARED_FILES: readonly string[] = ['Dockerfile', 'build.sh', 'compose.yaml', 'fixed.env']
 /** With one job, a seed gives the same runs on every host. */
 const HUNT: readonly string[] = ['--seed', '1', '--jobs', '1', '--shrink-runs', '0']
 /** The other runs may start a cluster, or follow an earlier run to its end. */
@@ -91,11 +90,5 @@ export const runtimes: Part = {
   name: 'runtimes',
   // The budget of a hunt is a time.
   runsAlone: true,
-  checks: RUNTIMES.map(
-    (name): Check => ({
-      name,
-      digest: digest([...listSources(join(FOLDER, name)), ...SHARED_FILES.map((file) => join(FOLDER, file))]),
-      run: (context) => checkRuntime(name, context),
-    }),
-  ),
+  checks: RUNTIMES.map((name) => ({ name, run: (context) => checkRuntime(name, context) })),
 }

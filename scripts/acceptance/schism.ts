@@ -1,8 +1,9 @@
 /** Runs schism for a check. */
 import { join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
+import { root } from '../setup.mjs'
+import { runUntilShown } from './chance.ts'
 import type { Context } from './part.ts'
-import { root } from './sources.ts'
 
 export interface Anomaly {
   readonly type: string
@@ -40,32 +41,16 @@ export const describeRun = ({ outcome, anomalies: [anomaly], reasons }: RunResul
     ? [outcome, ...reasons.slice(0, 1).map(({ message }) => message)].join(': ')
     : `${anomaly.type}: ${anomaly.summary}`
 
-/**
- * The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before.
- * The rate is estimated by Laplace's rule of succession, because a bug that showed in 2 of 2 runs need not show in
- * every run.
- */
-export const countRunsToReproduce = ({ violations, runs }: ViolationCount = ONE_OF_ONE): number =>
-  Math.ceil(Math.log(0.01) / Math.log(1 - (violations + 1) / (runs + 2)))
-
-const ONE_OF_ONE = { violations: 1, runs: 1 }
-
 export interface Search {
   readonly argv: readonly string[]
   readonly firstSeed: number
-  readonly maxRuns: number
+  readonly rate: ViolationCount
   isWanted(anomaly: Anomaly): boolean
 }
 
 /** Runs one seed after the other until the anomaly shows. Returns that seed, if any. */
-export const runUntilReproduced = async (
-  context: Context,
-  { argv, firstSeed, maxRuns, isWanted }: Search,
-): Promise<{ readonly seed?: number; readonly note: string }> => {
-  for (let runs = 1; ; runs++) {
-    const seed = firstSeed + runs - 1
+export const runUntilReproduced = (context: Context, { argv, firstSeed, rate, isWanted }: Search) =>
+  runUntilShown(rate, firstSeed, async (seed) => {
     const result = await runOnce(context, argv, seed)
-    if (result.anomalies.some(isWanted)) return { seed, note: `shown in run ${runs}` }
-    if (runs === maxRuns) return { note: `not shown in ${runs} of ${runs} runs; the last: ${describeRun(result)}` }
-  }
-}
+    return { passed: result.anomalies.some(isWanted), note: describeRun(result) }
+  })

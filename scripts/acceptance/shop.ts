@@ -2,34 +2,25 @@
  * Tests the shop of `examples/shop` in each way that a user can: with its test file, with a test template, from pytest,
  * from Go, and from its Helm chart. It needs pytest, Go and helm.
  */
-import { readdirSync, statSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { installShop, runInShop, SCHISM, SHOP_EXAMPLE, SHOP_SEEDED_BUGS } from '../../harness/testing/shop.ts'
+import { installShop, runInShop, SCHISM, SHOP_SEEDED_BUGS } from '../../harness/testing/shop.ts'
+import type { ViolationCount } from '../../results/sequential-test.ts'
+import { runUntilShown } from './chance.ts'
 import type { Check, Outcome, Part } from './part.ts'
-import { digest } from './sources.ts'
 
 const CORRECT_RUNS = 20
-const MAX_RUNS = 3
 const BACKENDS = ['docker', 'virtual-time']
 const TEMPLATE = '--compose compose.yaml compose.template.yaml --client antithesis'
 /** The correct shop gets every fault that shows a mistake, and the usual ones. */
 const ALL_FAULTS = [...SHOP_SEEDED_BUGS.map(({ fault }) => fault), 'partition', 'pause', 'kill'].join()
 
-const sources = readdirSync(SHOP_EXAMPLE, { recursive: true, encoding: 'utf8' })
-  .map((name) => join(SHOP_EXAMPLE, name))
-  .filter((path) => !/node_modules|results/.test(path.slice(SHOP_EXAMPLE.length)) && statSync(path).isFile())
-
-/** The folders of the shop that only some checks use. The name of such a check begins with its folder's. */
-const OWN_FOLDERS = ['template', 'python', 'go', 'chart']
-
-const listSources = (check: string): readonly string[] =>
-  sources.filter((path) =>
-    OWN_FOLDERS.every((folder) => check.startsWith(folder) || !path.startsWith(join(SHOP_EXAMPLE, folder))),
-  )
+/** How often a mistake shows under its fault. */
+const USUAL_RATE = { violations: 6, runs: 6 }
+const LOWER_RATES: Readonly<Record<string, ViolationCount>> = { 'cache-aside on docker': { violations: 5, runs: 19 } }
 
 const defineCheck = (name: string, run: (shop: string) => Promise<Outcome>): Check => ({
   name,
-  digest: digest(listSources(name), name),
   run: async ({ folder }) => {
     await installShop(join(folder, 'shop'))
     return run(join(folder, 'shop'))
@@ -49,14 +40,11 @@ const pass = async (shop: string, words: string, runs: number): Promise<Outcome>
   return { passed: valid === runs, note: `${valid} of ${runs} runs are valid` }
 }
 
-const catchMistake = async (shop: string, bug: string, words: string, checker: string): Promise<Outcome> => {
-  for (let seed = 1; seed <= MAX_RUNS; seed++) {
-    const [result] = await test(shop, bug, `${words} --seed ${seed}`)
-    if (result!.anomalies.some((one) => one.checker.endsWith(checker)))
-      return { passed: true, note: `shown in run ${seed}` }
-  }
-  return { passed: false, note: `not shown in ${MAX_RUNS} runs` }
-}
+const catchMistake = (shop: string, bug: string, words: string, checker: string, rate: ViolationCount = USUAL_RATE) =>
+  runUntilShown(rate, 1, async (seed) => {
+    const { outcome, anomalies } = (await test(shop, bug, `${words} --seed ${seed}`))[0]!
+    return { passed: anomalies.some((one) => one.checker.endsWith(checker)), note: outcome }
+  })
 
 /** The command must pass for the correct shop, and report a violation for the mistake. */
 const runOtherTest = async (shop: string, bug: string, argv: readonly string[]): Promise<Outcome> => {
@@ -113,7 +101,7 @@ export const shop: Part = {
       return [
         ...SHOP_SEEDED_BUGS.map(({ bug, fault, invariant }) =>
           defineCheck(`${bug} on ${backend}`, (shop) =>
-            catchMistake(shop, bug, `${words} --faults ${fault}`, invariant),
+            catchMistake(shop, bug, `${words} --faults ${fault}`, invariant, LOWER_RATES[`${bug} on ${backend}`]),
           ),
         ),
         defineCheck(`correct on ${backend}`, (shop) => pass(shop, `${words} --faults ${ALL_FAULTS}`, CORRECT_RUNS)),

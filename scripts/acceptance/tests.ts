@@ -6,7 +6,6 @@ import { SUPERVISED_SYSTEMS } from '../../harness/backends/virtual-time/support.
 import type { System } from '../../harness/index.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { Check, Context, Outcome } from './part.ts'
-import { digest, root } from './sources.ts'
 
 interface Tests {
   readonly name: string
@@ -121,7 +120,6 @@ const runTests = async ({ exec, folder }: Context, { file, title }: TestFile, sy
 
 export const defineTestCheck = (tests: TestFile, system = ''): Check => ({
   name: tests.name,
-  digest: digest([join(root, tests.file)]),
   run: (context) => runTests(context, tests, system),
 })
 

@@ -2,8 +2,8 @@
  * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types
  * wrong?"). Then a user who is not root installs schism, from that file and from a git URL.
  *
- * It also requires that every check of the acceptance run has passed on this engine, builds the image
- * `schism:VERSION`, and finds a bug with it. `--only-packages` skips these steps.
+ * It also completes this commit's acceptance run, which must pass, builds the image `schism:VERSION`, and
+ * finds a bug with it. `--only-packages` skips these steps.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { build, installDocsTools, root, run } from '../setup.mjs'
 
 if (!process.argv.includes('--no-build')) build()
 const isRelease = !process.argv.includes('--only-packages')
-if (isRelease) run(process.execPath, ['--import', 'tsx', 'scripts/acceptance/main.ts', '--list'])
+if (isRelease) run(process.execPath, ['--import', 'tsx', 'scripts/acceptance/main.ts'])
 installDocsTools()
 
 const folder = 'node_modules/.cache/release'

@@ -10,8 +10,8 @@ import { baseImage } from '../../../harness/backends/shared/engine/dockerfile.ts
 import { openEngine } from '../../../harness/backends/shared/engine/engine.ts'
 import { prepareImages } from '../../../harness/backends/shared/engine/images.ts'
 import { loadPlugIns, requirePlugIn } from '../../../harness/base/catalog.ts'
+import { root } from '../../setup.mjs'
 import { type Machine, runTests } from '../emulator/machine.ts'
-import { root } from '../sources.ts'
 
 const [systemName = '', ...vitestArgs] = process.argv.slice(2)
 const system = systemName === 'toy' ? toySystem() : requirePlugIn('system', await loadPlugIns('systems'), systemName)

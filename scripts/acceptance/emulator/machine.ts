@@ -1,4 +1,5 @@
 /** Builds and boots machines in QEMU. Each has Debian's kernel, one processor and no network. */
+import { hash } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -13,7 +14,7 @@ import {
 } from '../../../harness/backends/shared/engine/apt-sources.ts'
 import { cacheFolder } from '../../../harness/base/cache-folder.ts'
 import type { DebianRelease } from '../../../harness/plugin/container.ts'
-import { digest, root } from '../sources.ts'
+import { root } from '../../setup.mjs'
 
 const PROCESSORS = {
   amd64: { npm: 'x64', qemu: 'qemu-system-x86_64', qemuPackage: 'qemu-system-x86', console: 'ttyS0' },
@@ -50,7 +51,8 @@ const build = async ({ processor, release, packages, hostTools }: Machine): Prom
     `@esbuild/linux-${npm}@${findVersion('esbuild')}`,
   ]
   const scripts = ['build-machine.sh', 'init.sh'].map((name) => join(import.meta.dirname, name))
-  const home = join(cacheFolder('machines'), digest(scripts, [release, packages, npmPackages]))
+  const recipe = [scripts.map((file) => readFileSync(file, 'utf8')), release, packages, npmPackages]
+  const home = join(cacheFolder('machines'), hash('sha256', JSON.stringify(recipe)).slice(0, 16))
   const { stdout } = await execa('apt-get', printListUrisArguments)
   const env = {
     PROCESSOR: processor,

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type PlayedJob, playAction } from '../../../harness/testing/github-action.ts'
+import { root } from '../../setup.mjs'
 import type { Context, Outcome, Part } from '../part.ts'
-import { digest, root } from '../sources.ts'
 import { home, type Machine, withMachine } from './machine.ts'
 import { createOutside } from './outside.ts'
 
@@ -79,7 +79,7 @@ export const hostedRunner: Part = {
   // The processor time of a job is that of all commands that this process has started.
   runsAlone: true,
   checks: [
-    { name: 'classic run', digest: digest([], CLASSIC_RUN), run: playClassicRun },
-    { name: 'action', digest: digest([join(root, 'action.yml')]), run: playJobs },
+    { name: 'classic run', run: playClassicRun },
+    { name: 'action', run: playJobs },
   ],
 }

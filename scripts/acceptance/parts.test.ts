@@ -1,23 +1,20 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { validateWorkflow } from '@action-validator/core'
 import { expect, test } from 'vitest'
+import { root } from '../setup.mjs'
 import { listParts } from './parts.ts'
-import { RECORDS, readRecord } from './records.ts'
-import { root } from './sources.ts'
 import { TESTS } from './tests.ts'
 
 const parts = await listParts()
 
-// Stale and failed results block a release, not this suite. Otherwise nobody would commit a failure.
-test('every record can be read, and each of its attempts names a commit', () => {
-  const attempts = parts.flatMap(({ name }) => Object.values(readRecord(name)).flat())
-  expect(attempts.length).toBeGreaterThan(parts.length)
-  expect(attempts.filter(({ commit }) => !/^[0-9a-f]{8,}\+?$/.test(commit))).toEqual([])
+test('no two checks of a part have the same name, which would give them one result', () => {
+  const names = parts.flatMap((part) => part.checks.map((check) => `${part.name}: ${check.name}`))
+  expect(names).toEqual([...new Set(names)])
 })
 
-test('every record belongs to a part', () => {
-  const files = parts.map(({ name }) => `${name}.json`)
-  expect(readdirSync(RECORDS).filter((file) => !files.includes(file))).toEqual([])
+test.each(readdirSync(join(root, '.github/workflows')))('the workflow %s matches the schema of GitHub', (file) => {
+  expect(validateWorkflow(readFileSync(join(root, '.github/workflows', file), 'utf8')).errors).toEqual([])
 })
 
 test('the run includes every container test of a real system', () => {
