@@ -90,7 +90,7 @@ const executeAll = async (tasks: readonly (readonly [name: string, work: () => P
 /** Names the measured code by its commit, and by a digest of its uncommitted changes. */
 const identifyCheckout = async (): Promise<string> => {
   const git = async (...words: string[]) => (await execa('git', words, { cwd: checkout })).stdout
-  const changes = await git('diff', 'HEAD', '--', ':!corpus/benchmark/*.json')
+  const changes = await git('diff', 'HEAD')
   const digest = changes && `+${createHash('sha256').update(changes).digest('hex').slice(0, 8)}`
   return `${await git('rev-parse', '--short=8', 'HEAD')}${digest}`
 }

@@ -1,20 +1,15 @@
 /**
- * `npm run bench -- throughput OLD [NAME …]`: the faults and crash states that a hunt tries in a processor minute, here
- * and in the built checkout OLD. The two hunts of a subject run side by side, with one job each. It needs root and
- * Docker.
+ * `npm run bench -- throughput [NAME …]`: the faults and crash states that a hunt with one job tries in a processor
+ * minute. It needs root and Docker.
  *
  * The numbers are those of a whole command. A *case* is a distinct place and way to fail that the systematic search has
- * covered. The faults also include repetitions, and those of other strategies.
- *
- * Only the *placed faults* leave out the start of the command, the probes and the other strategies. OLD does not say
- * which of these have taken effect, so all of its own count.
+ * covered. The faults also include repetitions, and those of other strategies. Only the *placed faults* leave out the
+ * start of the command, the probes and the other strategies.
  */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { collectErrorMessages } from '../harness/base/errors.ts'
 import { pathInPackage } from '../harness/base/version.ts'
-import { files, listRuns } from '../results/store.ts'
 import { shop } from './hunting/applications.ts'
 import type { Project, Subject } from './hunting/bug.ts'
 import { warmUp } from './hunting/trials.ts'
@@ -32,30 +27,15 @@ const ladybug: Project = {
   },
 }
 
-const huntStore = (command: string) => ['--program', command, '--workload', 'txn-list-append', '--nodes', '1']
+/** The first level has the crash states. */
+const huntStore = (command: string) => ['--program', command, '--workload=txn-list-append', '--nodes=1', '--level=1']
 
-/** `own` and `old` end the two hunts. Without `old`, that hunt gets the processor time that the other has used. */
-const subjects: readonly (Subject & { readonly units: RegExp; readonly own?: string; readonly old?: string })[] = [
+const subjects: readonly (Subject & { readonly units: RegExp })[] = [
   // The faster the host, the more of its time goes to the later faults, which cannot share a run.
-  { name: 'shop', project: shop, argv: ['shop.schism.js'], units: /request|order|sync|crash/ },
-  // The first level has the crash states.
-  {
-    name: 'sqlite',
-    project: sqlite,
-    argv: huntStore('/usr/bin/python3 store.py'),
-    units: /crash/,
-    own: '--level=1',
-    old: '--budget=60s',
-  },
-  // Its fifth crash state shows a bug, so both hunts go on after violations. The time for confirming them counts too.
-  {
-    name: 'ladybug',
-    project: ladybug,
-    argv: huntStore('node store.mjs'),
-    units: /crash/,
-    own: '--all --level=1',
-    old: '--all --budget=3m',
-  },
+  { name: 'shop', project: shop, argv: ['shop.schism.js', '--budget=1h'], units: /request|order|sync|crash/ },
+  { name: 'sqlite', project: sqlite, argv: huntStore('/usr/bin/python3 store.py'), units: /crash/ },
+  // Its fifth crash state shows a bug, so the hunt goes on after violations. The time for confirming them counts too.
+  { name: 'ladybug', project: ladybug, argv: [...huntStore('node store.mjs'), '--all'], units: /crash/ },
 ]
 
 /** The processor time of a default hunt on two cores. No hunt gets more. */
@@ -63,38 +43,15 @@ const DEFAULT_HUNT_S = 600
 
 const sum = (counts: Readonly<Record<string, number>>): number => Object.values(counts).reduce((a, b) => a + b, 0)
 
-/** 929d1aaa does not say what its strategies cost. But each of its branches has a temporary folder while it runs. */
-class OldBranchMeter {
-  readonly faults: Record<string, number> = {}
-  usedS = 0
-  private polledS = 0
-
-  constructor(readonly temporary: string) {}
-
-  poll(nowS: number): void {
-    // A folder may vanish meanwhile.
-    collectErrorMessages(() => {
-      const stores = readdirSync(this.temporary, { withFileTypes: true }).filter((entry) => entry.isDirectory())
-      for (const { folder } of stores.flatMap(({ name }) => listRuns(join(this.temporary, name)))) {
-        const { calls, episodes } = JSON.parse(readFileSync(join(folder, files.run), 'utf8')).schedule
-        if (calls === undefined || episodes.length === 0) continue
-        this.faults[folder] = episodes.length
-        this.usedS += nowS - this.polledS
-      }
-    })
-    this.polledS = nowS
-  }
-}
-
 const perMinute = (count: number, usedS: number): number => Math.round((600 * count) / usedS) / 10
 
-const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookMs: number, meter: OldBranchMeter) => {
+const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookMs: number) => {
   const { trials, coverage } = document!
   const own = (coverage.systematic ?? []).filter(({ unit }) => units.test(unit))
   const [cases, faults] = [own.reduce((all, { tried }) => all + sum(tried), 0), sum(coverage.faults)]
   const branches = trials.filter(({ strategy }) => strategy === 'systematic')
-  const account = coverage.strategies?.find(({ name }) => name === 'systematic')
-  const placed = account ? branches.reduce((all, branch) => all + sum(branch.faults), 0) : sum(meter.faults)
+  const account = coverage.strategies.find(({ name }) => name === 'systematic')!
+  const placed = branches.reduce((all, branch) => all + sum(branch.faults), 0)
   return {
     outcome,
     'processor s': Math.round(usedS),
@@ -103,46 +60,27 @@ const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookM
     'cases a minute': perMinute(cases, usedS),
     'faults a minute': perMinute(faults, usedS),
     'placed faults': placed,
-    'placed faults a minute': perMinute(
-      placed,
-      account ? (usedS * (account.tookMs - coverage.probesMs!)) / tookMs : meter.usedS,
-    ),
+    'placed faults a minute': perMinute(placed, (usedS * (account.tookMs - coverage.probesMs)) / tookMs),
     'complete levels': coverage.levels?.filter(({ isComplete }) => isComplete).length,
-    'from a snapshot':
-      coverage.levels && `${branches.filter(({ cost }) => cost?.boots === 0).length} of ${branches.length}`,
+    'from a snapshot': `${branches.filter(({ cost }) => cost?.boots === 0).length} of ${branches.length}`,
   }
 }
 
-const [old, ...names] = process.argv.slice(3)
-if (old === undefined) {
-  console.error('bench throughput: found no argument, expected the folder of a built checkout')
-  process.exit(254)
-}
+const names = process.argv.slice(3)
 const interruption = new AbortController()
 process.on('SIGINT', () => interruption.abort())
-const benches = [pathInPackage('.'), old].map((checkout) => new Workbench(checkout, interruption.signal))
+const workbench = new Workbench(pathInPackage('.'), interruption.signal)
 try {
   for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name))) {
-    let capS = DEFAULT_HUNT_S
-    const measure = async (bench: Workbench, end = '--budget=1h') => {
-      await warmUp(bench, subject)
-      const argv = ['hunt', ...subject.argv, ...end.split(' '), '--seed=1', '--jobs=1', '--shrink=1ms']
-      const [meter, begunMs] = [new OldBranchMeter(mkdtempSync(join(bench.folder, 't'))), performance.now()]
-      const execution = await bench.execute({ ...subject, argv, env: { TMPDIR: meter.temporary } }, (_, usedS) => {
-        meter.poll(usedS)
-        return usedS >= capS
-      })
-      if (bench === benches[0] && subject.old === undefined) capS = execution.usedS
-      return summarize(execution, subject.units, performance.now() - begunMs, meter)
-    }
-    const [now, before] = await Promise.all([measure(benches[0]!, subject.own), measure(benches[1]!, subject.old)])
-    console.table({ now, before })
-    for (const field of ['cases a minute', 'faults a minute', 'placed faults a minute'] as const)
-      console.log(`${subject.name}: ${(now[field] / before[field]).toFixed(1)} times the ${field}`)
+    await warmUp(workbench, subject)
+    const argv = ['hunt', ...subject.argv, '--seed=1', '--jobs=1', '--shrink=1ms']
+    const begunMs = performance.now()
+    const execution = await workbench.execute({ ...subject, argv }, (_, usedS) => usedS >= DEFAULT_HUNT_S)
+    console.table({ [subject.name]: summarize(execution, subject.units, performance.now() - begunMs) })
   }
 } catch (error) {
   if (!interruption.signal.aborted) throw error
   process.exitCode = 130
 } finally {
-  for (const bench of benches) bench.remove()
+  workbench.remove()
 }

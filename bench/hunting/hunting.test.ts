@@ -118,6 +118,7 @@ describe('the score', () => {
     usedS: 121,
     runs: 1,
     foundS,
+    finders: [],
     unexplained: [],
   })
   const hunts = [hunted(2, { [progress.name]: 120.5 }), hunted(1, { [progress.name]: 30, [staleRead.name]: 10 })]

@@ -11,8 +11,8 @@ export interface Hunted {
   readonly runs: number
   /** When it first showed each bug, by name. */
   readonly foundS: Readonly<Record<string, number>>
-  /** The strategies whose runs had a violation. Absent for a search that does not name them. */
-  readonly finders?: readonly string[]
+  /** The strategies whose runs had a violation. */
+  readonly finders: readonly string[]
   /** The violations that no bug explains, one for each type of anomaly. */
   readonly unexplained: readonly string[]
 }
@@ -69,7 +69,7 @@ export const formatScores = (measurement: Measurement, bugs: readonly Bug[], hel
     formatTable(['', 'bugs', 'found', `mean, s (at most ${measurement.capS})`], scores),
     formatTable(
       ['strategy', 'hunts in which it showed a violation'],
-      [...tally(measurement.hunts.flatMap(({ finders = [] }) => finders))].map(([name, count]) => [name, `${count}`]),
+      [...tally(measurement.hunts.flatMap(({ finders }) => finders))].map(([name, count]) => [name, `${count}`]),
     ),
   ].join('\n\n')
 }

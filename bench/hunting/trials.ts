@@ -4,7 +4,7 @@ import type { Bug, Finding, Subject } from './bug.ts'
 import type { Hunted } from './score.ts'
 import type { Sighting, Workbench } from './workbench.ts'
 
-type Executor = Pick<Workbench, 'execute'> & Partial<Pick<Workbench, 'lacksShrinkRuns'>>
+type Executor = Pick<Workbench, 'execute'>
 
 const describe = ({ anomalies: [first] }: Finding): string => `${first?.type}: ${first?.summary}`
 
@@ -54,8 +54,7 @@ export const hunt = async (
 ): Promise<Hunted> => {
   const hasAll = (seen: readonly Sighting[]) => bugs.length > 0 && bugs.every((bug) => findFirst(seen, bug))
   // A version can have several bugs, so the hunt goes on after a violation, and spends no time on minimizing it.
-  const shrink = workbench.lacksShrinkRuns ? '--shrink 1ms' : '--shrink-runs 0'
-  const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all ${shrink} --budget 1h`.split(' ')]
+  const argv = ['hunt', ...subject.argv, ...`--seed ${seed} --jobs 1 --all --shrink-runs 0 --budget 1h`.split(' ')]
   const { outcome, runs, validRuns, finders, sightings, usedS, document } = await workbench.execute(
     { ...subject, argv },
     (seen, usedS) => usedS >= capS || hasAll(seen),

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statS
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { execa, execaSync } from 'execa'
+import { execa } from 'execa'
 import { pathInPackage } from '../../harness/base/version.ts'
 import type { StrategyAccount } from '../../harness/search/hunt/scheduler.ts'
 import type { RunSummary } from '../../harness/search/loop/coverage.ts'
@@ -26,17 +26,17 @@ export interface Sighting extends Finding {
   readonly isWithdrawn?: boolean
 }
 
-/** Older builds lack the optional fields. */
+/** What `--json` prints, as far as the benchmarks read it. */
 export interface HuntDocument {
   /** The file of a hunt's finding, or what a replay has found out about it. */
   readonly finding?: string | FindingStatus
   readonly trials: readonly RunSummary[]
   readonly coverage: {
-    readonly hasEnded?: boolean
+    readonly hasEnded: boolean
     readonly faults: Readonly<Record<string, number>>
     readonly systematic?: readonly UnitCoverage[]
-    readonly strategies?: readonly StrategyAccount[]
-    readonly probesMs?: number
+    readonly strategies: readonly StrategyAccount[]
+    readonly probesMs: number
     readonly levels?: readonly LevelCoverage[]
   }
 }
@@ -103,12 +103,6 @@ export class Workbench {
   ) {
     mkdirSync(join(this.folder, 'node_modules'))
     symlinkSync(resolve(checkout), join(this.folder, 'node_modules/schism'))
-  }
-
-  /** Whether the checkout is older than the option `--shrink-runs`, as 929d1aaa is. */
-  get lacksShrinkRuns(): boolean {
-    const argv = [resolve(this.checkout, 'bin/schism.mjs'), 'hunt', '--shrink-runs=-1']
-    return execaSync(process.execPath, argv, { cwd: this.folder, reject: false }).stderr.includes('unknown option')
   }
 
   /**

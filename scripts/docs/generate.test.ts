@@ -1,9 +1,14 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../harness/base/catalog.ts'
-import { generatedPageNames, generatePage, readPage } from './generate.ts'
+import { generators } from './generate.ts'
 
-test.each(generatedPageNames)('docs/%s is up to date (update with npx tsx scripts/docs/generate.ts)', async (name) => {
-  expect(await generatePage(name, await loadCatalog())).toBe(readPage(name))
+const read = (path: string): string => readFileSync(join(import.meta.dirname, '../..', path), 'utf8')
+const readPage = (name: string): string => read(`docs/${name}`)
+
+test.each(Object.entries(generators))('%s is up to date (npx tsx scripts/docs/generate.ts)', async (path, generate) => {
+  expect(await generate(await loadCatalog())).toBe(read(path))
 })
 
 const COMPLETENESS = /^## Which checkers are complete$[\s\S]*?(?=^## )/m

@@ -1,21 +1,12 @@
-/**
- * `npx tsx scripts/docs/generate.ts`: generates a table in docs/ and a few source files from the catalog and the
- * benchmark's results, so that they cannot go stale.
- */
+/** `npx tsx scripts/docs/generate.ts`: generates a few source files from the catalog, so that they cannot go stale. */
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Catalog, findPlugInFile, loadCatalog } from '../../harness/base/catalog.ts'
 import { generatePlanTypes } from './fault-plans.ts'
-import { describeHuntScores } from './hunt-scores.ts'
 
-const folder = join(import.meta.dirname, '../..', 'docs')
-
-/** Pages in which only the part between the `<!-- tables -->` markers is generated. */
-const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
-  'concepts/hunts.md': describeHuntScores,
-}
+const root = join(import.meta.dirname, '../..')
 
 /** Generates the types that make a misspelled name in `schism.config.ts` a compile error. */
 const generateNameTypes = ({ workloads, checkers, models }: Catalog): string =>
@@ -39,7 +30,7 @@ const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
     ...[...names].map((name) => {
       // Under `npm test`, the catalog is the built one.
       const source = findPlugInFile(kind, name)!.replace(/dist\/(checkers\/.*)\.js$/, '$1.ts')
-      const file = relative(join(folder, '../harness/judge'), source)
+      const file = relative(join(root, 'harness/judge'), source)
       return `  '${name}': () => import('${file}'),`
     }),
     '}',
@@ -52,28 +43,14 @@ const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
   ].join('\n')
 }
 
-const generatedSources: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
-  '../harness/plugin/names.ts': generateNameTypes,
-  '../harness/judge/built-in.ts': generateBuiltInImports,
-  '../harness/library/cluster/fault-plans.ts': generatePlanTypes,
-}
-
-export const generatedPageNames: readonly string[] = [...Object.keys(tables), ...Object.keys(generatedSources)]
-
-export const readPage = (name: string): string => readFileSync(join(folder, name), 'utf8')
-
-/** Returns the up-to-date content of a page, without writing it. */
-export const generatePage = async (name: string, catalog: Catalog): Promise<string> => {
-  const generate = generatedSources[name]
-  if (generate !== undefined) return generate(catalog)
-  const generated = await tables[name]!(catalog)
-  return readPage(name).replace(
-    /(<!-- tables -->\n)[\s\S]*(<!-- \/tables -->)/,
-    (_, open: string, close: string) => `${open}${generated}\n${close}`,
-  )
+/** The generator of each file, by its path in the repository. */
+export const generators: Readonly<Record<string, (catalog: Catalog) => string | Promise<string>>> = {
+  'harness/plugin/names.ts': generateNameTypes,
+  'harness/judge/built-in.ts': generateBuiltInImports,
+  'harness/library/cluster/fault-plans.ts': generatePlanTypes,
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const catalog = await loadCatalog()
-  for (const name of generatedPageNames) writeFileSync(join(folder, name), await generatePage(name, catalog))
+  for (const [path, generate] of Object.entries(generators)) writeFileSync(join(root, path), await generate(catalog))
 }
