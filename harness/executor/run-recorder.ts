@@ -1,6 +1,7 @@
 /** Collects the recording of one run (`plugin/recording.ts`). */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { CallChoices, Json, Observation } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { mapStrings } from '../base/foreign-text.ts'
@@ -89,7 +90,7 @@ export class RunRecorder {
       ...omitUndefined({ choices }),
       endS: this.toSeconds(event.time),
       outcome: event.type,
-      ...omitUndefined({ uses: Object(event.value).$uses }),
+      ...omitUndefined({ uses: fieldsOf(event.value).$uses as RecordedOperation['uses'] }),
     })
     // A later input may repeat a secret of this result.
     if (choices) this.masker.mask(event.value)

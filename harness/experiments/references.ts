@@ -11,9 +11,10 @@ import type { RunRecord } from '../../results/contracts/run.ts'
 import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
 import { allowsExtraWait } from '../run/generators/patience.ts'
+import { builtIn } from '../run/schedule/built-in.ts'
 import { ask, type Experiment, toPlan } from './experiments.ts'
 
-const SLOW_LINKS = { links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 }
+const SLOW_LINKS = builtIn.slowLinks({ links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2 })
 /** A reference must not time out. */
 const TIMEOUT_MS = 60_000
 const TIME_LIMIT_S = 600
@@ -29,7 +30,7 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, request: ReferenceR
     return { ...call, thread: Math.max(0, servers.indexOf(node)), at }
   })
   const quiet = [{ at, for: pausesS.at(-1)! }]
-  const episodes = isShifted ? [{ at: 0, for: TIME_LIMIT_S, fault: 'slow', plan: SLOW_LINKS }] : []
+  const episodes = isShifted ? [{ at: 0, for: TIME_LIMIT_S, ...SLOW_LINKS }] : []
   const later = new Date(Date.parse(run.startDate!) + 1000 * CLOCK_SHIFT_S).toISOString().replace('.000', '')
   return {
     ...run,

@@ -32,12 +32,10 @@ import {
   hasActions,
   listFaultKinds,
   overlap,
-  SLOWING_FAULTS,
 } from './symptoms.ts'
 
 /** A checker reports this anomaly when it cannot be more specific. */
 const GENERIC_ANOMALY = 'nonlinearizable'
-const HOLDING_FAULTS = ['request:delay', 'request:delay-answer', 'syscall:hold']
 
 export type BrokenRule = Pick<FoundAnomaly, 'checker' | 'type'>
 
@@ -90,9 +88,9 @@ export class Causes {
   async needsItsFaults(violation: Violation): Promise<boolean | undefined> {
     const { faults, schedule } = violation.run
     const mayRace = new Set(schedule.calls?.map(({ thread }) => thread)).size !== 1
-    if (faults.every((fault) => SLOWING_FAULTS.includes(fault) || (mayRace && HOLDING_FAULTS.includes(fault))))
-      return false
-    if (await this.showsWithout(violation, listFaultKinds(schedule.episodes))) return false
+    const declared = faults.map((name) => this.context.catalog.faults.get(name)!)
+    if (declared.every(({ effects, onlyDelays }) => effects?.slows || (mayRace && onlyDelays))) return false
+    if (await this.showsWithout(violation, this.listFaultKinds(violation))) return false
     // A large run may miss a race by chance.
     return isSmall(violation.run) || undefined
   }
@@ -100,7 +98,10 @@ export class Causes {
   /** Whether the run still breaks its rule without these kinds of faults. */
   async showsWithout(violation: Violation, kinds: readonly string[]): Promise<boolean> {
     const whole = isSmall(violation.run) ? violation.run : toTimeline(violation, 'planned')
-    const run = withoutFaults({ ...whole, lenientFaults: true }, (one) => !!overlap(listFaultKinds([one]), kinds))
+    const run = withoutFaults(
+      { ...whole, lenientFaults: true },
+      (one) => !!overlap(listFaultKinds([one], this.context.catalog), kinds),
+    )
     const broken = await this.conduct(ask({ run, purpose: 'the same run without some faults', read: listBrokenRules }))
     return broken.some((one) => isSameRule(one, violation.anomaly))
   }
@@ -127,7 +128,7 @@ export class Causes {
     if (failure === false || fields === false || !this.listFaultClasses(earlier).every((one) => classes.includes(one)))
       return 'different'
     if (failure) return 'same'
-    const kinds = listFaultKinds(earlier.run.schedule.episodes)
+    const kinds = this.listFaultKinds(earlier)
     // Several actions may share the code that has failed, such as a job in the background.
     const subject = hasActions(later) ? (fields ?? actions) : compareLosses(one, other)
     // One bug of replicas often loses any kind of write.
@@ -142,14 +143,18 @@ export class Causes {
       const isLoss = other.fields?.every(({ amount }) => amount === 'too-little') ?? false
       return toLikeness(isSameDisturbance(first, second, isLoss))
     }
-    const hasItsFaults = kinds.every((kind) => listFaultKinds(later.run.schedule.episodes).includes(kind))
+    const hasItsFaults = kinds.every((kind) => this.listFaultKinds(later).includes(kind))
     return subject && hasItsFaults && actions !== false && !first ? 'same' : 'alike'
   }
 
+  private listFaultKinds({ run }: Violation): readonly string[] {
+    return listFaultKinds(run.schedule.episodes, this.context.catalog)
+  }
+
   /** Faults of one class often show the same bug, as a partition and a kill do. */
-  private listFaultClasses({ run }: Violation): readonly string[] {
+  private listFaultClasses(violation: Violation): readonly string[] {
     const classes = { volume: 'disk', files: 'disk', clock: 'clock', membership: 'membership' }
-    return listFaultKinds(run.schedule.episodes).map((fault) => {
+    return this.listFaultKinds(violation).map((fault) => {
       const { needs, acts } = this.context.catalog.faults.get(fault)!
       const found = Object.entries(classes).find(([need]) => needs.some((one) => one === need))
       return found?.[1] ?? (acts === 'disk' ? 'disk' : 'outage')

@@ -31,7 +31,6 @@ import { Sweep } from '../sweep/sweep.ts'
 import { type BrokenRule, isSameRule } from './causes.ts'
 import { chooseVariants, countVariantsNeeded, toChosenRun, weighEvidence } from './evidence.ts'
 import { aimAnew, dependsOnTimeOfDay, listRelatives, mayMissRequest } from './relatives.ts'
-import { SLOWING_FAULTS } from './symptoms.ts'
 import { countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
 
 /** A finding, planned for the present code. */
@@ -100,7 +99,8 @@ const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
 /** Says why no search of single faults could show that this finding is fixed. Undefined if one can. */
 export const whyNoProof = (finding: PlannedFinding): string | undefined => {
   const { run, episodes, target } = finding
-  const isSearched = (fault: string) => target.catalog.faults.get(fault)?.listPoints || SLOWING_FAULTS.includes(fault)
+  const isSearched = (fault: string) =>
+    target.catalog.faults.get(fault)?.listPoints || target.catalog.faults.get(fault)?.effects?.slows
   const other = episodes.find(({ fault }) => !isSearched(fault))
   const reasons = [
     whyNoSearch(finding),

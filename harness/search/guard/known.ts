@@ -8,6 +8,7 @@ import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { makeSearchJob } from '../../executor/job.ts'
+import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
 import { Causes, isSameRule, type Likeness } from './causes.ts'
 import {
@@ -108,7 +109,7 @@ export class KnownFindings {
     const likeness = await compareReduced(causes, shown, later, { ...this.options, catalog: finding.target.catalog })
     if (isSmall(later.run) || !backends[later.run.backend].isDeterministic) return likeness
     // A large run has many faults. If it also fails without those of the finding, it has met another bug.
-    const kinds = listFaultKinds(shown.run.schedule.episodes)
+    const kinds = listFaultKinds(shown.run.schedule.episodes, finding.target.catalog)
     const isProved = hasActions(later) || kinds.length === 0 || later.anomaly.ops.length === 0
     return likeness === 'same' && !isProved && (await causes.showsWithout(later, kinds)) ? 'different' : likeness
   }
@@ -147,17 +148,19 @@ export class KnownFindings {
    * must have the finding's faults in their order, and no others. Otherwise a new bug could inherit the mark.
    */
   private async isSameBug(finding: PlannedFinding, exact: RunResult, violation: Violation): Promise<boolean> {
+    const { catalog } = finding.target
     const wanted = finding.run.schedule.episodes.flatMap(({ plan }, nth) => {
-      const { from, to, request } = Object(plan)
+      const { from, to, request } = readRequestPlan(plan)
       if (request && exact.activity?.effectiveEpisodes?.includes(nth)) return `: ${request}`
       return request && from && to ? `${from} to ${to}: ` : []
     })
     const causes = this.causes.get(finding)!
-    if (listFaultKinds(finding.episodes).length === 0) return (await causes.needsItsFaults(violation)) === false
+    if (listFaultKinds(finding.episodes, catalog).length === 0)
+      return (await causes.needsItsFaults(violation)) === false
     const disturbance = wanted.length > 0 ? await causes.findDisturbance(violation) : undefined
     if (disturbance === undefined) {
       const [before, now] = [finding.episodes, violation.run.schedule.episodes].map((all) =>
-        all.flatMap((one) => listFaultKinds([one])),
+        all.flatMap((one) => listFaultKinds([one], catalog)),
       )
       return isDeepStrictEqual(before, now)
     }

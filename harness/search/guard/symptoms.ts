@@ -5,10 +5,9 @@ import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { maskIds } from '../../base/mask-ids.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
+import { findEffects } from '../../run/schedule/effects.ts'
 import type { Violation } from '../minimize/violation.ts'
-
-/** These only make likelier what can always happen. */
-export const SLOWING_FAULTS = ['slow', 'disk-slow']
 
 /** Whether two lists share an item. */
 export const overlap = (some: readonly string[] = [], others: readonly string[] = []): boolean | undefined =>
@@ -108,13 +107,16 @@ export const contradicts = (stored: Cause, present: Cause): boolean => {
   return combine([compareFailures(stored, present), fields ?? compareLosses(stored, present)]) === false
 }
 
-const powerFailure = z.union([z.object({ keeps: z.object() }), z.object({ losesUnsynced: z.literal(true) })])
-
 /** Names the kinds of some faults, without those that only slow something down. */
-export const listFaultKinds = (episodes: readonly PlannedEpisode[]): readonly string[] => {
-  const name = ({ fault, plan }: PlannedEpisode): string =>
-    powerFailure.safeParse(plan).success ? 'lose-unsynced' : fault
-  return [...new Set(episodes.filter(({ fault }) => !SLOWING_FAULTS.includes(fault)).map(name))]
+export const listFaultKinds = (
+  episodes: readonly PlannedEpisode[],
+  { faults }: Pick<Catalog, 'faults'>,
+): readonly string[] => {
+  const kinds = episodes.flatMap(({ fault, plan }) => {
+    const { slows, powerFailure } = findEffects(faults.get(fault)!, plan)
+    return slows ? [] : powerFailure ? faultNames.powerFailure : fault
+  })
+  return [...new Set(kinds)]
 }
 
 const change = z.object({ action: z.string(), file: z.string(), fate: z.string() })

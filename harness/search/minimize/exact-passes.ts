@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedCall } from '../../../results/contracts/schedule.ts'
+import { readRequestPlan, withRequestPlan } from '../../run/schedule/built-in.ts'
 import type { CandidateGenerator, Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   findProofCalls,
@@ -148,10 +149,8 @@ const shortenRequests: MinimizerPass = async (minimizer) => {
   for (const count of REQUEST_WORDS) {
     const { run } = minimizer.best
     const episodes = run.schedule.episodes.map((episode) => {
-      const { request } = Object(episode.plan)
-      if (typeof request !== 'string') return episode
-      const shorter = request.split(' ').slice(0, count).join(' ')
-      return { ...episode, plan: { ...Object(episode.plan), request: shorter } }
+      const { request } = readRequestPlan(episode.plan)
+      return request ? withRequestPlan(episode, { request: request.split(' ').slice(0, count).join(' ') }) : episode
     })
     if (isDeepStrictEqual(episodes, run.schedule.episodes)) return
     const candidate = { ...run, schedule: { ...run.schedule, episodes } }
