@@ -7,7 +7,8 @@
 # kernels lack nft's queue, and in the table "security", which nothing else uses in a container.
 #
 #   set KIND A B C WAY:ADDRESS...   shapes these links and no others; WAY is "in" or "out", A, B and C depend on KIND
-#   clear KIND                      ends a kind, and releases the packets that wait because of it
+#   release KIND                    ends a kind, and releases the packets that wait because of it
+#   clear KIND                      the same, and removes the rules that are no longer needed
 #   counts                          lines "KIND WAY:ADDRESS PACKETS TOUCHED"
 #
 # If the server dies, packets pass (--queue-bypass). It ends by itself when HOLDER, the process that owns the namespace,
@@ -228,7 +229,7 @@ sub obey {
     set_mode();
     return ends();
   }
-  if ($verb eq 'clear') {
+  if ($verb eq 'release' || $verb eq 'clear') {
     delete $kinds{$kind};
     release($kind eq 'hold' ? \@held : \@waiting);
     set_mode();
@@ -287,6 +288,7 @@ sub start {
 $SIG{PIPE} = 'IGNORE';
 start() if !defined ask('ping') && $command =~ /^set /;
 my $answer = ask($command);
+exit 0 if $command =~ /^release /;
 if ($command eq 'counts') { print $answer if defined $answer; exit 0 }
 # The server must empty its queue after the last rule has gone, and before the chains go.
 if (length $answer) { load(split / /, $answer) } else { unload('flush'); ask('end'); unload('delete') }

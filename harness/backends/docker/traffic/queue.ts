@@ -19,6 +19,10 @@ export const setQueue = (
 ): Promise<string> =>
   command(agentOf, node, `set ${queued.kind} ${listParameters(queued).join(' ')} ${formatPeers(points)}`)
 
+/** Lets held packets go on, and keeps the rules. */
+export const releaseQueue = (agentOf: AgentLookup, node: NetworkMember): Promise<string> =>
+  command(agentOf, node, 'release hold')
+
 export const clearQueue = (agentOf: AgentLookup, node: NetworkMember, kind: QueuedShaping['kind']): Promise<string> =>
   command(agentOf, node, `clear ${kind}`)
 

@@ -19,7 +19,7 @@ import {
   type ShapingPoint,
   type Topology,
 } from './places.ts'
-import { clearQueue, type QueuedShaping, readQueueCounts, setQueue } from './queue.ts'
+import { clearQueue, type QueuedShaping, readQueueCounts, releaseQueue, setQueue } from './queue.ts'
 import { listConnections, resetConnections } from './reset.ts'
 import {
   deleteDuplicateTablesScript,
@@ -142,7 +142,12 @@ const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
       onEach(topology, arrivalsOf(links, topology), (member, localPoints) =>
         localPoints.length === 0 ? clear(queued.kind, member) : set(queued, member, localPoints),
       ),
-    clear: (kind: QueuedShaping['kind']) => onEach(topology, [], (member) => clear(kind, member)),
+    clear: async (kind: QueuedShaping['kind']) => {
+      // When a node's rules go, packets overtake those that are still in its queue. So all are released before that.
+      const holding = topology.members.filter(({ name }) => kind === 'hold' && !cleared.has(`${name} hold`))
+      await Promise.all(holding.map((member) => inTurn(member, () => releaseQueue(agentOf, member))))
+      await onEach(topology, [], (member) => clear(kind, member))
+    },
     counts: async (kind: QueuedShaping['kind']): Promise<readonly ShapingCount[]> => {
       const counted = topology.members.map(async (member) => {
         const counts = await readQueueCounts(agentOf, member, kind)
