@@ -1,6 +1,6 @@
 #!/bin/bash
-# Installs everything that the tests need on Debian: Docker, Chromium, Firefox, Redis, gcc and Go. Run it as root.
-# It installs only the missing packages, so it is safe to run it again.
+# Installs everything that the tests need on Debian: Docker, Chromium, Firefox, Redis, gcc, Go and the linters.
+# Run it as root. It installs only the missing packages, so it is safe to run it again.
 set -euo pipefail
 
 say() { printf 'install-test-tools: %s\n' "$*"; }
@@ -10,8 +10,8 @@ bash "$(dirname "$0")/../install-docker.sh"
 
 # One test compares schism with docker compose, and is skipped without it. Debian 12 has only the old version 1.
 if ! command -v docker-compose >/dev/null && command -v micromamba >/dev/null && [[ $(id -u) == 0 ]]; then
-  micromamba create -qy -p /opt/docker-compose -c conda-forge docker-compose >/dev/null &&
-    ln -sf /opt/docker-compose/bin/docker-compose /usr/local/bin/ || say 'cannot install docker compose'
+  { micromamba create -qy -p /opt/docker-compose -c conda-forge docker-compose >/dev/null &&
+    ln -sf /opt/docker-compose/bin/docker-compose /usr/local/bin/; } || say 'cannot install docker compose'
 fi
 
 missing=()
@@ -23,8 +23,9 @@ command -v redis-server >/dev/null || missing+=(redis-tools)
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 # For the example program in Go. The program on the PATH may be a version manager's shim without a toolchain.
 go version >/dev/null 2>&1 || missing+=(golang-go)
+for linter in shellcheck clang-tidy-22; do command -v "$linter" >/dev/null || missing+=("$linter"); done
 if ((${#missing[@]} == 0)); then
-  say 'Chromium, Firefox, Redis, gcc and Go are installed'
+  say 'Chromium, Firefox, Redis, gcc, Go and the linters are installed'
   exit 0
 fi
 

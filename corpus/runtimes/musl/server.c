@@ -33,7 +33,7 @@ static void remember(const char *key, long value) {
   Entry *entry = find(key);
   if (!entry) {
     if (!(entry = calloc(1, sizeof *entry))) err(1, "calloc");
-    strcpy(entry->key, key);
+    snprintf(entry->key, sizeof entry->key, "%s", key);
     entry->next = entries;
     entries = entry;
   }
@@ -41,7 +41,8 @@ static void remember(const char *key, long value) {
 }
 
 static int store(const char *key, long value) {
-  bool is_fixed = getenv("FIXED") && *getenv("FIXED");
+  const char *fixed = getenv("FIXED");
+  bool is_fixed = fixed && *fixed;
   const char *path = is_fixed ? STORE ".new" : STORE;
   FILE *file = fopen(path, "w");
   if (!file) return 500;
@@ -100,15 +101,18 @@ int main() {
   for (Entry one; file && fscanf(file, "%127s %ld", one.key, &one.value) == 2;)
     remember(one.key, one.value);
   if (file && (ferror(file) || fclose(file))) err(1, STORE);
-  if (fsync(folder = open("/data", O_RDONLY))) err(1, "/data");
+  folder = open("/data", O_RDONLY);
+  if (folder < 0 || fsync(folder)) err(1, "/data");
 
   int listener = socket(AF_INET, SOCK_STREAM, 0);
+  if (listener < 0) err(1, "socket");
   struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(8080)};
   setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
   if (bind(listener, (void *)&address, sizeof address) || listen(listener, 128)) err(1, "listen");
   for (;;) {
     pthread_t thread;
-    FILE *connection = fdopen(accept(listener, nullptr, nullptr), "r");
+    int accepted = accept(listener, nullptr, nullptr);
+    FILE *connection = accepted < 0 ? nullptr : fdopen(accepted, "r");
     if (!connection) continue;
     if (pthread_create(&thread, nullptr, converse, connection)) fclose(connection);
     else pthread_detach(thread);

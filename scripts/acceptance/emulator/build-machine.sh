@@ -11,7 +11,9 @@ machine=$1
 here=$(cd "$(dirname "$0")" && pwd)
 export DEBIAN_FRONTEND=noninteractive
 
-tools=($HOST_TOOLS cpio e2fsprogs kmod xz-utils)
+read -ra tools <<<"$HOST_TOOLS cpio e2fsprogs kmod xz-utils"
+read -ra debs <<<"$PACKAGES"
+read -ra modules <<<"$NPM_PACKAGES"
 if [[ $(dpkg-query -W -f '${db:Status-Status}\n' "${tools[@]}" 2>/dev/null | grep -cx installed) != "${#tools[@]}" ]]; then
   apt-get update -qq
   apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "${tools[@]}"
@@ -31,11 +33,12 @@ apt=(apt-get -qq -o "APT::Architecture=$PROCESSOR" -o "APT::Architectures::=$PRO
   -o "Dir::Etc::sourcelist=$machine/apt/sources.list" -o Dir::Etc::sourceparts=-)
 "${apt[@]}" update
 "${apt[@]}" install -y --download-only --no-install-recommends "linux-image-$PROCESSOR" busybox-static \
-  base-files base-passwd bash coreutils dash diffutils findutils grep libc-bin mawk mount procps sed util-linux $PACKAGES
+  base-files base-passwd bash coreutils dash diffutils findutils grep libc-bin mawk mount procps sed util-linux \
+  "${debs[@]}"
 for package in "$machine"/apt/archives/*.deb; do
   dpkg-deb --fsys-tarfile "$package" | tar -x -C "$root" --keep-directory-symlink --exclude=./usr/share/{doc,man,locale}
 done
-npm install --prefix "$root" --force --ignore-scripts --no-audit --no-fund --no-bin-links $NPM_PACKAGES
+npm install --prefix "$root" --force --ignore-scripts --no-audit --no-fund --no-bin-links "${modules[@]}"
 
 # No script of a package has run, so this does what the tests need of them.
 ln -s gcc "$root/usr/bin/cc"

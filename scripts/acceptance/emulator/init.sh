@@ -1,9 +1,10 @@
 #!/bin/busybox sh
+# shellcheck shell=dash
 # Process 1 of the emulated machine. It mounts the disk and the folders of the host, runs /job/run.sh, and turns the
 # machine off.
 /bin/busybox --install -s /bin
 mount -t devtmpfs dev /dev
-for module in $(cat /modules/order); do insmod "/modules/$module"; done
+while read -r module; do insmod "/modules/$module"; done </modules/order
 mount -t ext4 -o noatime /dev/vda /root
 mount --move /dev /root/dev
 ln -s /proc/self/fd /root/dev/fd

@@ -77,7 +77,7 @@ SERVE(create_layer) {
   }
   Layer *layer = resize(NULL, sizeof *layer);
   *layer = (Layer){layers, .source = copy_text(in.source)};
-  strcpy(layer->root, root);
+  snprintf(layer->root, sizeof layer->root, "%s", root);
   layers = layer;
 }
 

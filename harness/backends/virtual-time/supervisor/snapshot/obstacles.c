@@ -49,7 +49,8 @@ void refuse_file(const char *remedy, int folder, const char *name, const char *c
   char path[PATH_MAX + NAME_MAX + 2] = "", inner[PATH_MAX];
   if (obstacle) return;
   find_path(folder, path);
-  if (name) strcat(strcat(path, "/"), name);
+  size_t length = strlen(path);
+  if (name) snprintf(path + length, sizeof path - length, "/%s", name);
   for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {
     const Jail *jail = node->jail;
     if (!jail || !jail->first || !*jail->settings.image || !find_in_jail(jail, path, inner))
