@@ -15,8 +15,7 @@ const args = given.filter((arg) => arg !== '--no-build' && arg !== changed)
 if (!given.includes('--no-build')) build()
 if (!args.some((arg) => arg.startsWith('--project'))) args.push('--project=unit')
 if (changed !== undefined) {
-  const { tsImport } = await import('tsx/esm/api')
-  const { listAffectedTests } = await tsImport('./suite/affected.ts', import.meta.url)
+  const { listAffectedTests } = await import('./suite/affected.ts')
   const files = listAffectedTests(changed.split('=')[1] ?? 'HEAD')
   if (files.length === 0) {
     console.log('The changes affect no test.')

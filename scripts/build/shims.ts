@@ -2,7 +2,7 @@
  * Regenerates the machine code that shifts clocks. Run it after changing the assembly sources. Needs both assemblers
  * (`apt-get install binutils-x86-64-linux-gnu binutils-aarch64-linux-gnu`); a test in a container checks the result.
  *
- *   npx tsx scripts/build/shims.ts
+ *   node scripts/build/shims.ts
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

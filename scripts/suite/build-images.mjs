@@ -4,12 +4,11 @@
  *
  *   node scripts/suite/build-images.mjs
  */
-import { tsImport } from 'tsx/esm/api'
 import { openEngine } from '../../dist/harness/backends/shared/engine/engine.js'
 import { prepareImages } from '../../dist/harness/backends/shared/engine/images.js'
 import { loadCatalog } from '../../dist/harness/base/catalog.js'
+import { SYSTEMS_IN_CI } from '../../systems/testing/selection.ts'
 
-const { SYSTEMS_IN_CI } = await tsImport('../../systems/testing/selection.ts', import.meta.url)
 const { systems } = await loadCatalog()
 const engine = openEngine()
 // The test of clock faults uses ZooKeeper as its Java program.
