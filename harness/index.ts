@@ -86,15 +86,15 @@ export {
 // For built-in plug-ins only.
 
 /** @internal */
-export { codeOf, fieldsOf, isRecord } from '../checkers/core/js-values.ts'
+export { codeOf, fieldsOf, fullMessageOf, isRecord } from '../checkers/core/js-values.ts'
+/** @internal */
+export { withMistake } from '../checkers/core/mistakes.ts'
 /** @internal */
 export { programContainerSpec } from './backends/shared/node/spec.ts'
 /** @internal */
 export { bundle } from './base/bundle.ts'
 /** @internal */
 export { monotonicMs } from './base/clock.ts'
-/** @internal */
-export { messageOf } from './base/errors.ts'
 export { maskIds } from './base/mask-ids.ts'
 /** @internal */
 export { compilePattern, findPatternProblem } from './base/patterns.ts'

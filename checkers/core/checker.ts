@@ -7,6 +7,7 @@
 import type { Cause } from './cause.ts'
 import type { UsedExcuse } from './excuses.ts'
 import type { Call, History } from './history/history.ts'
+import type { Mistake } from './mistakes.ts'
 import type { Model } from './model.ts'
 import type { DeclaredValues, OptionDeclarations } from './options.ts'
 
@@ -128,6 +129,8 @@ export type Verdict = {
       readonly reason: string
       /** The machine-readable form of `reason`. If it is absent, the checker simply could not decide. */
       readonly code?: UnknownCode
+      /** The mistake in a test file that explains it. */
+      readonly mistake?: Mistake
     }
 )
 

@@ -249,5 +249,8 @@ export const isRecord = (value: unknown): value is Readonly<Record<string, unkno
 export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}
 
+/** The message of any thrown value, with its line breaks. */
+export const fullMessageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
 /** The code of an error, such as `ENOENT`. Empty if it has none. */
 export const codeOf = (error: unknown): string => String(fieldsOf(error).code ?? '')

@@ -1,6 +1,8 @@
 /** Helpers to define a checker and to combine its results into one verdict. */
+
 import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
+import { type Mistake, pickMistake } from '../core/mistakes.ts'
 import { UnsupportedOperationError } from '../core/model.ts'
 import { checkEachKey } from './check-each-key.ts'
 import { abbreviateList } from './format.ts'
@@ -29,8 +31,9 @@ export const defineChecker =
 
 type Check = (history: History, meter: ResourceMeter) => Verdict
 
-/** The reason for an unknown verdict. Reasons for which schism has advice also carry a code. */
-export type UnknownReason = string | { readonly code: UnknownCode; readonly reason: string }
+/** The reason for an unknown verdict. Reasons for which schism has advice also carry a code or a mistake. */
+export type UnknownReason =
+  string | { readonly code?: UnknownCode; readonly reason: string; readonly mistake?: Mistake | undefined }
 
 /** The reason for an unknown verdict if the named nodes or keys have no final read. */
 export const explainMissingFinalReads = (names: readonly string[]): UnknownReason | undefined =>
@@ -53,8 +56,9 @@ export const makeVerdict = (
   const given = reasons.filter((one) => one !== undefined)
   const reason = given.map((one) => (typeof one === 'string' ? one : one.reason)).join('; ')
   if (reason === '') return { valid: true, stats }
-  const coded = given.find((one) => typeof one !== 'string')
-  return { valid: 'unknown', ...coded, reason, stats }
+  const coded = given.filter((one) => typeof one !== 'string')
+  const code = coded.find((one) => one.code)?.code
+  return { valid: 'unknown', ...(code && { code }), ...pickMistake(coded.find((one) => one.mistake)), reason, stats }
 }
 
 /** Returns the list that an operation completed with. @throws UnsupportedOperationError if the value is not a list */

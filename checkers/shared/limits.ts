@@ -1,5 +1,7 @@
 /** Ends a check with the verdict `unknown` when it exceeds its limits, or when it cannot read the history. */
+
 import type { Limits, Verdict } from '../core/checker.ts'
+import { pickMistake } from '../core/mistakes.ts'
 import { UnexpectedAnswerError, UnsupportedOperationError } from '../core/model.ts'
 
 /** Thrown when a check exceeds its limits; the message says which. */
@@ -76,9 +78,14 @@ export const runWithinLimits = (reader: string, check: () => Verdict): Verdict =
   } catch (error) {
     if (error instanceof LimitExceededError) return { valid: 'unknown', reason: error.message }
     if (error instanceof UnexpectedAnswerError)
-      return { valid: 'unknown', code: 'unexpected-answer', reason: `${reader}: ${error.message}` }
+      return {
+        valid: 'unknown',
+        code: 'unexpected-answer',
+        reason: `${reader}: ${error.message}`,
+        ...pickMistake(error),
+      }
     if (error instanceof UnsupportedOperationError)
-      return { valid: 'unknown', reason: `${reader} cannot read this history: ${error.message}` }
+      return { valid: 'unknown', reason: `${reader} cannot read this history: ${error.message}`, ...pickMistake(error) }
     throw error
   }
 }

@@ -1,6 +1,7 @@
 /** Converts thrown values to reasons. The code of a reason determines the exit code of the process. */
 
 import { codeOf } from '../../checkers/core/js-values.ts'
+import { pickMistake } from '../../checkers/core/mistakes.ts'
 import type { Reason, ReasonCode } from '../../results/contracts/outcome.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { DiskError, StoreError } from '../../results/store.ts'
@@ -12,10 +13,10 @@ import { sanitizeText } from './foreign-text.ts'
  * @param otherwise the code for unexpected errors
  */
 export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => {
-  const code = findReasonCode(error) ?? otherwise
+  const codes = { code: findReasonCode(error) ?? otherwise, ...pickMistake(error) }
   return error instanceof NotReady && error.log.length > 0
-    ? { code, message: sanitizeText(messageOf(error.summary)), log: error.log.map(sanitizeText) }
-    : { code, message: sanitizeText(messageOf(error)) }
+    ? { ...codes, message: sanitizeText(messageOf(error.summary)), log: error.log.map(sanitizeText) }
+    : { ...codes, message: sanitizeText(messageOf(error)) }
 }
 
 /** File system errors that count as usage errors, because only a path given by the user can cause them. */

@@ -1,5 +1,5 @@
 /** Errors with a defined meaning. `classify-error.ts` maps them to reasons and exit codes. */
-import { fieldsOf } from '../../checkers/core/js-values.ts'
+import { fieldsOf, fullMessageOf } from '../../checkers/core/js-values.ts'
 import type { InfrastructureCode } from '../../results/contracts/outcome.ts'
 
 /** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
@@ -102,8 +102,7 @@ export class UsageError extends Error {
 }
 
 /** The message of any thrown value, on one line. */
-export const messageOf = (error: unknown): string =>
-  (error instanceof Error ? error.message : String(error)).replaceAll(/\s*\n\s*/g, '; ')
+export const messageOf = (error: unknown): string => fullMessageOf(error).replaceAll(/\s*\n\s*/g, '; ')
 
 /**
  * Returns an error's message, including its code (such as `ECONNREFUSED`). The code shows whether the operation may

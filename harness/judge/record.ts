@@ -5,6 +5,7 @@
 import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import { mergeExcuses, type UsedExcuse } from '../../checkers/core/excuses.ts'
 import type { History } from '../../checkers/core/history/history.ts'
+import { pickMistake } from '../../checkers/core/mistakes.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { deriveConclusion, type Reason } from '../../results/contracts/outcome.ts'
@@ -70,7 +71,7 @@ export const makeVerdictRecord = (
   const reasons = entries.flatMap(([checker, verdict]): Reason[] => {
     if (verdict.valid !== 'unknown') return []
     const code = stoppedBy[checker]?.code ?? verdict.code ?? 'undecided'
-    return [{ code, message: verdict.reason, checker }]
+    return [{ code, message: verdict.reason, ...pickMistake(verdict), checker }]
   })
   const excuses = mergeExcuses(entries.flatMap(([, verdict]) => verdict.excuses ?? []))
   return {

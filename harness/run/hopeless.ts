@@ -1,13 +1,17 @@
 /**
  * Notices that an operation of a user's test can never succeed, so that the run need not go on until its time limit.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { findCause, OPERATION_CAUSES } from '../../results/report/causes.ts'
+import { findOperationMistake, type Mistake, withMistake } from '../../checkers/core/mistakes.ts'
 import { seconds } from '../base/clock.ts'
 import { BrokenClient } from '../base/errors.ts'
 
 /** An application may refuse an action until another one has created its data, so a few refusals say nothing. */
 const LIMIT = { calls: 60, ns: seconds(5) }
+
+/** A correct application would hardly give only such answers to a correct call. */
+const HOPELESS: readonly Mistake[] = ['needs-login', 'no-route', 'redirect', 'unpublished-address']
 
 export class AlwaysFailingDetector {
   private readonly succeeded = new Set<string>()
@@ -19,15 +23,15 @@ export class AlwaysFailingDetector {
   }
 
   /** Returns the error that should end the run, if this event shows one. */
-  handleEvent({ type, f, value, time, ...event }: HistoryEvent): BrokenClient | undefined {
+  handleEvent({ type, f, time, ...event }: HistoryEvent): BrokenClient | undefined {
     if (type === 'ok') this.succeeded.add(f)
     if (type === 'invoke' || this.succeeded.has(f)) return undefined
-    // An action of a test file has its refusal as its value.
-    const { error = typeof value === 'string' ? value : '' } = event
-    if (!findCause(OPERATION_CAUSES, error)?.isHopeless) return undefined
+    const mistake = findOperationMistake(event)
+    if (mistake === undefined || !HOPELESS.includes(mistake)) return undefined
     const refused = this.refusals.get(f) ?? { since: time, count: 0 }
     this.refusals.set(f, refused)
     if (++refused.count < LIMIT.calls || time - refused.since < LIMIT.ns) return undefined
-    return new BrokenClient(`"${f}" has failed ${refused.count} times and never succeeded: ${error}`)
+    const message = `"${f}" has failed ${refused.count} times and never succeeded: ${event.error ?? event.value}`
+    return withMistake(new BrokenClient(message), mistake)
   }
 }

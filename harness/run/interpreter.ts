@@ -7,6 +7,7 @@
  */
 
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
+import { formatTimeout } from '../../checkers/core/operation-errors.ts'
 import { type Clock, milliseconds, sleep } from '../base/clock.ts'
 import { BrokenClient, DefiniteError, messageOf } from '../base/errors.ts'
 import type { NewEvent } from '../base/recorder.ts'
@@ -330,10 +331,7 @@ export class Interpreter<C extends Call> {
         return
       }
       const { abort, call } = thread
-      this.completeCall(
-        thread,
-        indeterminateOutcome(this.rules, call, `timed out after ${this.findTimeoutMs(call)} ms`),
-      )
+      this.completeCall(thread, indeterminateOutcome(this.rules, call, formatTimeout(this.findTimeoutMs(call))))
       abort.abort()
     })
   }

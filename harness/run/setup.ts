@@ -1,5 +1,6 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
 
+import { findSetupMistake, pickMistake, withMistake } from '../../checkers/core/mistakes.ts'
 import { backendTraits } from '../../results/contracts/backends.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import type { ClusterRequest } from '../backends/cluster.ts'
@@ -67,7 +68,8 @@ export const setUpSystem = async (
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof UsageError) throw error
-    throw new EnvironmentError(`setting up ${run.system} failed: ${messageOf(error)}`)
+    const { mistake = findSetupMistake(messageOf(error)) } = pickMistake(error)
+    throw withMistake(new EnvironmentError(`setting up ${run.system} failed: ${messageOf(error)}`), mistake)
   }
 }
 

@@ -3,6 +3,7 @@
  */
 
 import { z } from 'zod'
+import { mistakes } from '../../checkers/core/mistakes.ts'
 import { causeSchema } from '../contracts/cause.ts'
 import { usedExcuses } from '../contracts/excuses.ts'
 import { outcomes, reasonCodes } from '../contracts/outcome.ts'
@@ -58,6 +59,7 @@ const stats = z.record(z.string(), z.union([z.number(), z.string()]))
 export const reasonSchema = z.object({
   code: z.enum(reasonCodes),
   message: z.string(),
+  mistake: z.enum(mistakes).exactOptional().describe('mistake in the test that explains it'),
   checker: z.string().exactOptional().describe('checker that has no verdict'),
   log: z.array(z.string()).readonly().exactOptional().describe('last lines of the nodes at fault'),
 })

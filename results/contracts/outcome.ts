@@ -2,7 +2,9 @@
  * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions,
  * and only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
  */
+
 import { suspiciousCodes, unknownCodes } from '../../checkers/core/checker.ts'
+import type { Mistake } from '../../checkers/core/mistakes.ts'
 
 /** All outcomes, worst first. A violation ranks worst, so that a later error or interrupt cannot hide it. */
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const
@@ -68,6 +70,8 @@ export interface Reason {
   readonly code: ReasonCode
   /** A one-line, human-readable explanation. */
   readonly message: string
+  /** The mistake in the user's test that explains it, if schism knows one. */
+  readonly mistake?: Mistake
   /** The checker that has no verdict. */
   readonly checker?: string
   /** The last log lines of the failed nodes, each prefixed with its node's name. */

@@ -2,10 +2,11 @@
  * Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's
  * code.
  */
+import { findOperationMistake } from '../../checkers/core/mistakes.ts'
 import { testsHosts } from '../contracts/backends.ts'
 import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../contracts/outcome.ts'
 import { formatRunArgument } from '../replay-command.ts'
-import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
+import { adviceForMistakes, adviseOnMistake } from './causes.ts'
 import { isUnchecked, type ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
@@ -13,17 +14,9 @@ import { printableLine } from './text.ts'
 const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonly string[] => {
   // The set-up and the clients of a built-in system are schism's own.
   if (run?.userSystem === undefined || !['unknown', 'error'].includes(verdict.outcome)) return []
-  const messages = verdict.reasons.map(({ message }) => message)
-  // These reasons quote the error of an operation that has never succeeded.
-  const quoting = verdict.reasons.filter(({ code }) =>
-    ['broken-client', 'too-few-operations', 'vacuous'].includes(code),
-  )
-  const errors = [...lastingErrors, ...quoting.map(({ message }) => message)]
-  const causes = [
-    ...messages.map((message) => findCause(RUN_CAUSES, message)),
-    ...errors.map((error) => findCause(OPERATION_CAUSES, error)),
-  ]
-  return [...new Set(causes.flatMap((cause) => cause?.advice ?? []))]
+  const lasting = lastingErrors.flatMap((error) => findOperationMistake({ error }) ?? [])
+  const ofReasons = verdict.reasons.flatMap((reason) => adviseOnMistake(reason) ?? [])
+  return [...new Set([...ofReasons, ...lasting.map((mistake) => adviceForMistakes[mistake])])]
 }
 
 /** Whether the run has failed, or has no verdict, because of a mistake in the user's test. */

@@ -9,8 +9,8 @@ import {
   type Client,
   type ClientContext,
   DefiniteError,
+  fullMessageOf,
   type LockCall,
-  messageOf,
   type SetCall,
 } from '../../harness/index.ts'
 import { parseJson } from '../shared/clients.ts'
@@ -37,7 +37,7 @@ export const openLockedSet = async (context: ClientContext<typeof etcdOptions>):
     invoke: async (call, signal) => {
       if (call.f === 'read') return readElements(gateway, signal)
       const lock = await acquire(gateway, 'set', TTL_MS, signal).catch((error: unknown) => {
-        throw new DefiniteError(messageOf(error))
+        throw new DefiniteError(fullMessageOf(error))
       })
       const renewing = new AbortController()
       const renewed = renew(renewals, lock, AbortSignal.any([signal, renewing.signal]))
@@ -129,7 +129,7 @@ const acquire = async (gateway: EtcdGateway, name: string, ttlMs: number, signal
   const { ID: lease } = await gateway
     .call<{ readonly ID: string }>('/v3/lease/grant', { TTL: seconds }, signal)
     .catch((error: unknown) => {
-      throw new DefiniteError(`no lease: ${messageOf(error)}`)
+      throw new DefiniteError(`no lease: ${fullMessageOf(error)}`)
     })
   const waited = AbortSignal.timeout(WAIT_MS)
   try {

@@ -4,7 +4,7 @@
  * set's configuration, which this machine cannot resolve for a compose file.
  */
 import { isIPv6 } from 'node:net'
-import { type ClusterNode, DefiniteError, messageOf } from '../../harness/index.ts'
+import { type ClusterNode, DefiniteError, fullMessageOf } from '../../harness/index.ts'
 import { prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
 import { type Collection, type Document, driver, type MongoClient, type ServerType } from './driver.ts'
 
@@ -119,7 +119,7 @@ export const findServer = async (
       connection.close()
       throw new Error(type)
     } catch (error) {
-      reasons.push(`${node.name}: ${messageOf(error)}`)
+      reasons.push(`${node.name}: ${fullMessageOf(error)}`)
       throw error
     }
   }

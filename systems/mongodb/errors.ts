@@ -1,5 +1,5 @@
 /** Decides which errors of MongoDB prove that nothing was written. All others leave the outcome unknown. */
-import { DefiniteError, messageOf } from '../../harness/index.ts'
+import { DefiniteError, fullMessageOf } from '../../harness/index.ts'
 import type { DriverError, ServerType } from './driver.ts'
 
 /**
@@ -22,7 +22,7 @@ const isRejection = ({ name, writeConcernError }: DriverError): boolean =>
 export const toDefiniteError = (error: unknown): DefiniteError => {
   if (error instanceof DefiniteError) return error
   const { codeName } = error as DriverError
-  const message = codeName === 'WriteConflict' ? 'write conflict' : messageOf(error)
+  const message = codeName === 'WriteConflict' ? 'write conflict' : fullMessageOf(error)
   return new DefiniteError(message, { cause: error })
 }
 

@@ -16,8 +16,8 @@ import {
   type Client,
   DefiniteError,
   fieldsOf,
+  fullMessageOf,
   MalformedAnswer,
-  messageOf,
   type OpenTarget,
   type Protocol,
   type ReadWriteCall,
@@ -79,7 +79,7 @@ const openSet = async (target: Target): Promise<Client<SetCall>> => {
 }
 
 const classifyError = (error: unknown): unknown => {
-  if (isConnectFailure(error)) return new DefiniteError(messageOf(error))
+  if (isConnectFailure(error)) return new DefiniteError(fullMessageOf(error))
   const { name, data } = fieldsOf(error)
   // A parser error with data means a malformed response. Without data, the connection merely closed in mid-response.
   return name === 'HTTPParserError' && data ? new MalformedAnswer(data, 'HTTP') : error

@@ -8,9 +8,9 @@ import {
   type Client,
   type ClientContext,
   DefiniteError,
+  fullMessageOf,
   type LogCall,
   type LogPoll,
-  messageOf,
 } from '../../harness/index.ts'
 import { createClient, type PerformCall, parseInteger } from '../shared/clients.ts'
 import { RabbitConnection } from './connection.ts'
@@ -66,7 +66,7 @@ const failDefinitely = async <T>(work: Promise<T>): Promise<T> => {
   try {
     return await work
   } catch (error) {
-    throw new DefiniteError(messageOf(error))
+    throw new DefiniteError(fullMessageOf(error))
   }
 }
 

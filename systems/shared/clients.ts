@@ -6,9 +6,9 @@ import {
   type Call,
   type Client,
   DefiniteError,
+  fullMessageOf,
   type ListAppendOperation,
   MalformedAnswer,
-  messageOf,
   Refused,
   type RegisterCall,
   type SetCall,
@@ -90,7 +90,7 @@ export const readBeforeWrite = async <T>(read: Promise<T>): Promise<T> => {
   try {
     return await read
   } catch (error) {
-    throw new DefiniteError(`read: ${messageOf(error)}`, { cause: error })
+    throw new DefiniteError(`read: ${fullMessageOf(error)}`, { cause: error })
   }
 }
 

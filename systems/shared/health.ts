@@ -1,5 +1,5 @@
 /** Helpers for readiness and leader checks. */
-import { type ClusterNode, messageOf } from '../../harness/index.ts'
+import { type ClusterNode, fullMessageOf } from '../../harness/index.ts'
 
 export interface TimeoutOptions {
   readonly limitMs: number
@@ -55,7 +55,7 @@ export const prefixErrorsWithNode = async <T>({ name }: ClusterNode, answer: Pro
   try {
     return await answer
   } catch (error) {
-    throw new Error(`${name}: ${messageOf(error)}`)
+    throw new Error(`${name}: ${fullMessageOf(error)}`)
   }
 }
 

@@ -8,8 +8,8 @@ import {
   type Client,
   type ClientContext,
   DefiniteError,
+  fullMessageOf,
   type LockCall,
-  messageOf,
   type ReadWriteCall,
   Refused,
   type WatchedRegisterCall,
@@ -85,7 +85,7 @@ const LOCK_WAIT_MS = 1000
 
 const start = (session: ZnodeSession, timeoutMs: number): Promise<unknown> =>
   session.start(timeoutMs).catch((error: unknown) => {
-    throw new DefiniteError(messageOf(error))
+    throw new DefiniteError(fullMessageOf(error))
   })
 
 /**

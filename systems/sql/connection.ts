@@ -3,7 +3,7 @@
  * before its COMMIT was sent certainly did not happen, whatever the error. The failure of a COMMIT or of a single
  * statement is definite only for the errors that each database lists in its `errors.ts`.
  */
-import { BrokenClient, type Call, DefiniteError, messageOf } from '../../harness/index.ts'
+import { BrokenClient, type Call, DefiniteError, fullMessageOf } from '../../harness/index.ts'
 import type { PerformCall } from '../shared/clients.ts'
 
 /**
@@ -82,7 +82,7 @@ export const runTransaction = async <T>(connection: Connection, work: () => Prom
     // Closing the connection releases the locks of the transaction.
     connection.close()
     if (error instanceof DefiniteError || error instanceof BrokenClient) throw error
-    throw new DefiniteError(messageOf(error), { cause: error })
+    throw new DefiniteError(fullMessageOf(error), { cause: error })
   }
   try {
     await connection.commit()

@@ -1,8 +1,11 @@
 /** Checkers that need only the calls of a test's actions: their own assertions, and linearizability. */
+
 import type { Anomaly, Checker, Rule } from '../../core/checker.ts'
 import type { History, HistoryEvent, Operation } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
+import { findOperationMistake } from '../../core/mistakes.ts'
 import type { Model } from '../../core/model.ts'
+import { isTimeout } from '../../core/operation-errors.ts'
 import { onlyIfBroken, situationFromStat, withRules } from '../../core/rule.ts'
 import { readActionProbe } from '../../run/stopped-actions.ts'
 import { makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
@@ -28,11 +31,16 @@ const assertionRule: Rule = onlyIfBroken({
   situation: situationFromStat('ok', 'an action that succeeded'),
 })
 
-const explainUntested = (action: string, calls: readonly Operation[], isWriter: boolean): string | undefined => {
+const explainUntested = (action: string, calls: readonly Operation[], isWriter: boolean): UnknownReason | undefined => {
+  const code = 'too-few-operations'
   const results = calls.flatMap(({ outcome, completion }) => (outcome === 'ok' ? [completion!.value] : []))
-  if (results.length === 0) return explainNoAnswer(`the action ${action}`, calls)
+  if (results.length === 0) {
+    const last = calls.findLast(({ completion }) => completion !== undefined)?.completion
+    return { code, reason: explainNoAnswer(`the action ${action}`, calls), mistake: last && findOperationMistake(last) }
+  }
   if (isWriter || results.some((result) => result !== null)) return undefined
-  return `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
+  const reason = `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
+  return { code, reason }
 }
 
 /** Fewer calls do not show that an action fails most of the time. */
@@ -53,7 +61,7 @@ const explainEarlyErrors = (history: History, actions: readonly string[]): Unkno
     const isFrequent = ends.length >= MIN_CALLS && errors.length > ends.length / 2 && firstOk < Infinity
     const example = isFrequent
       ? errors.at(-1)
-      : errors.find(({ index, error }) => !actions.includes(name) && index > firstOk && !/^timed out/.test(error!))
+      : errors.find(({ index, error }) => !actions.includes(name) && index > firstOk && !isTimeout(error!))
     if (example === undefined) continue
     const reason = `without any fault, ${errors.length} of ${ends.length} calls of "${name}" failed, such as: ${example.error}`
     return { code: 'unexpected-error', reason }
@@ -84,10 +92,7 @@ export const createActionsChecker = ({ actions, writers }: Pick<InvariantContext
       const summary = `${action} ${quoteValue(value)} at ${formatTime(time)}: ${message}`
       return { type: assertionRule.name, summary, ops: [index] }
     })
-    const reasons = all.map(({ action, calls }) => {
-      const reason = explainUntested(action, calls, writers.includes(action))
-      return reason === undefined ? undefined : ({ code: 'too-few-operations', reason } as const)
-    })
+    const reasons = all.map(({ action, calls }) => explainUntested(action, calls, writers.includes(action)))
     const notes = findObservations(history, 'unknown-host').map(({ host }) => `${LISTS.hosts}: ${host}`)
     const verdict = makeVerdict(anomalies, [explainEarlyErrors(history, actions), ...reasons], {}, undefined)
     return notes.length > 0 ? { ...verdict, notes } : verdict

@@ -3,6 +3,7 @@
 import type { Anomaly, Checker, Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { fieldsOf } from '../../core/js-values.ts'
+import { pickMistake } from '../../core/mistakes.ts'
 import { UnexpectedAnswerError, UnsupportedOperationError } from '../../core/model.ts'
 import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
@@ -126,9 +127,12 @@ const describe = ({ invoke, completion }: Operation, problem: string): string =>
     : `at ${formatTime(invoke.time)}, ${problem}`
 
 /** A mistyped route or field gives null, and many conditions accept that. */
-const explainNulls = (name: string, answers: readonly Operation[]): string | undefined =>
+const explainNulls = (name: string, answers: readonly Operation[]): UnknownReason | undefined =>
   answers.length > 0 && answers.every(({ completion }) => completion!.value === null)
-    ? `"${name}": its query has returned only null or undefined, as a wrong route or field does; app.get returns the body itself`
+    ? {
+        mistake: 'null-answers',
+        reason: `"${name}": its query has returned only null or undefined, as a wrong route or field does; app.get returns the body itself`,
+      }
     : undefined
 
 /**
@@ -160,7 +164,7 @@ export const createAlwaysChecker = (
         } catch (error) {
           // One answer that cannot be judged must not hide a violation in another.
           if (!(error instanceof UnexpectedAnswerError)) throw error
-          undecided ??= { code: 'unexpected-answer', reason: `"${name}": ${error.message}` }
+          undecided ??= { code: 'unexpected-answer', reason: `"${name}": ${error.message}`, ...pickMistake(error) }
           return []
         }
       })

@@ -6,10 +6,12 @@
  * - `duplicated`: a key has several effects.
  * - `unexpected`: a key has an effect, although all its calls were refused.
  */
+
 import type { Anomaly, Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import { formatValue } from '../../core/js-values.ts'
 import { appendTo } from '../../core/maps.ts'
+import { withMistake } from '../../core/mistakes.ts'
 import { UnexpectedAnswerError, UnsupportedOperationError } from '../../core/model.ts'
 import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
@@ -124,8 +126,11 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
           const found = readKeys(final.last.completion!.value)
           const effects = found.filter((key) => byKey.has(key))
           if (effects.length === 0 && found.length > 0 && calls.some(isAcknowledged))
-            throw new UnsupportedOperationError(
-              `the query returned keys such as ${found[0]}, but the calls have keys such as ${[...byKey.keys()][0]}`,
+            throw withMistake(
+              new UnsupportedOperationError(
+                `the query returned keys such as ${found[0]}, but the calls have keys such as ${[...byKey.keys()][0]}`,
+              ),
+              'other-keys',
             )
           const adds = [...byKey].flatMap(([key, same]) =>
             same.map((original) => ({ original, f: 'add', value: key, result: key })),

@@ -1,4 +1,5 @@
 /** Finds out where a node listens for TCP connections. */
+import type { Explanation } from '../shared/ready.ts'
 import type { Agent } from './agent.ts'
 
 export interface Listener {
@@ -26,11 +27,12 @@ export const listListeners = async (agent: Agent, networkPid: number): Promise<r
  * Returns why nobody accepts connections on this port, or undefined if the node listens nowhere yet, or does listen
  * there.
  */
-export const explainRefusedConnection = (listeners: readonly Listener[], port: number): string | undefined => {
+export const explainRefusedConnection = (listeners: readonly Listener[], port: number): Explanation | undefined => {
   const there = listeners.filter((one) => one.port === port)
-  if (there.length > 0)
-    return there.every(({ isLocal }) => isLocal) ? `it listens only on 127.0.0.1:${port}` : undefined
+  if (there.some(({ isLocal }) => !isLocal)) return undefined
+  if (there.length > 0) return { reason: `it listens only on 127.0.0.1:${port}`, mistake: 'listens-on-localhost' }
   const others = [...new Set(listeners.map((one) => one.port))]
   if (others.length === 0) return undefined
-  return `it listens on port${others.length > 1 ? 's' : ''} ${others.join(', ')}, not on ${port}`
+  const reason = `it listens on port${others.length > 1 ? 's' : ''} ${others.join(', ')}, not on ${port}`
+  return { reason, mistake: 'wrong-port' }
 }

@@ -3,6 +3,7 @@
  * or completed. Spare nodes, which a fault may add later, are created but not started.
  */
 
+import { withMistake } from '../../../checkers/core/mistakes.ts'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError, NotReady, UsageError } from '../../base/errors.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
@@ -146,7 +147,10 @@ const create = async (
 const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs']>): never => {
   const disks = ['files', 'volume', 'disk-rate']
   const fault = Object.keys(needs).find((one) => needs[one]!.some((need) => disks.includes(need)))
-  throw new EnvironmentError(`fault ${fault}: ${name} has no data folder: no volume is its own`)
+  throw withMistake(
+    new EnvironmentError(`fault ${fault}: ${name} has no data folder: no volume is its own`),
+    'no-data-folder',
+  )
 }
 
 /** Waits until a dependency is started, healthy or completed, as `until` specifies. */

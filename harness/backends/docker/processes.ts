@@ -5,6 +5,7 @@
  */
 
 import type { Container } from 'dockerode'
+import { withMistake } from '../../../checkers/core/mistakes.ts'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/processes.ts'
@@ -27,7 +28,8 @@ import { SignalFreezer } from './signal-freezer.ts'
  */
 const findInData = async (engine: Engine, node: DockerNode, action: string): Promise<string> => {
   const { name, dataFolder, helperImage, labels } = node
-  if (dataFolder === undefined) throw new EnvironmentError(`${name} has no data folder: no volume is its own`)
+  if (dataFolder === undefined)
+    throw withMistake(new EnvironmentError(`${name} has no data folder: no volume is its own`), 'no-data-folder')
   const task = `run find on the data of ${name}`
   const container = await callEngine(task, () =>
     engine.createContainer({

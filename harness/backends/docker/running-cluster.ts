@@ -77,7 +77,7 @@ const onHosts = <T>(
 const describeStart = ({ request: { systemName, progress }, nodes, hosts }: ClusterParts) => ({
   systemName,
   progress,
-  explainRefusal: async (name: string, port: number): Promise<string | undefined> => {
+  explainRefusal: async (name: string, port: number) => {
     const { engine, networkPid } = findNode(nodes, name)
     const { agent } = hosts.find((host) => host.engine === engine)!
     // A node that has just ended has no sockets to list.

@@ -2,6 +2,7 @@
  * Polls the system's own readiness check until it passes. Fails early if a node's process exits and nothing will
  * restart it. The error names the suspect nodes and quotes their logs.
  */
+import { type Mistake, pickMistake, withMistake } from '../../../checkers/core/mistakes.ts'
 import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts'
@@ -45,7 +46,7 @@ export interface ReadyRequest {
    */
   readonly backsOff?: boolean
   /** Says why a node refuses connections on a port, if its sockets show that. */
-  readonly explainRefusal?: (node: string, port: number) => Promise<string | undefined>
+  readonly explainRefusal?: (node: string, port: number) => Promise<Explanation | undefined>
   /** Gets a line when the first start takes long. */
   readonly progress?: (line: string) => void
   readonly deadlineMs: number
@@ -146,13 +147,13 @@ const pollReadiness = async (request: ReadyRequest, signal: AbortSignal): Promis
   const slowStart = request.isStart ? new SlowStart(request) : undefined
   let failure: Failure | undefined
   while (!signal.aborted) {
-    const reason = await checkReadiness(ask, signal)
-    if (reason === undefined) return undefined
+    const found = await checkReadiness(ask, signal)
+    if (found === undefined) return undefined
     // Keep the previous failure: this check was cut short by the deadline, so its error explains nothing.
     if (signal.aborted) break
-    failure = { reason, asked: askedNodes?.last }
-    if (slowStart?.isDue) await slowStart.examine(reason)
-    failure = { ...failure, reason: slowStart?.explain(reason) ?? reason }
+    failure = { ...found, asked: askedNodes?.last }
+    if (slowStart?.isDue) await slowStart.examine(found.reason)
+    failure = { ...failure, ...slowStart?.explain(found.reason) }
     const grown = backsOff ? Math.round(BACK_OFF_SHARE * (clock.now() - begun)) : 0
     const pause = Math.max(milliseconds(POLL_MS), Math.min(grown, milliseconds(MAX_POLL_MS)))
     await sleep(clock, pause, signal)
@@ -170,7 +171,7 @@ class SlowStart {
   private examinedAt: number
   private lastState = ''
   private repeats = 0
-  private known = { reason: '', told: '' }
+  private known: { readonly reason: string; readonly explained: Explanation | undefined } | undefined
 
   constructor(private readonly request: ReadyRequest) {
     this.examinedAt = request.clock.now()
@@ -180,9 +181,9 @@ class SlowStart {
     return this.request.clock.now() - this.examinedAt >= milliseconds(EXAMINATION_MS)
   }
 
-  /** Adds what the last examination has found out about this reason. */
-  explain(reason: string): string {
-    return reason === this.known.reason ? this.known.told : reason
+  /** What the last examination has found out about this reason. */
+  explain(reason: string): Explanation | undefined {
+    return reason === this.known?.reason ? this.known.explained : undefined
   }
 
   /** @throws NotReady if more time cannot help */
@@ -192,15 +193,15 @@ class SlowStart {
     const [, address, port] = /ECONNREFUSED ([\d.]+):(\d+)/.exec(reason) ?? []
     const node = nodes.find((one) => one.address === address)
     const why = node && (await explainRefusal?.(node.name, Number(port)))
-    const told = why ? `${reason}: ${why}` : reason
+    const told = why ? `${reason}: ${why.reason}` : reason
     const state = why ? `${told} ${await node.readLastLines(3)}` : told
     this.repeats = state === this.lastState ? this.repeats + 1 : 0
     this.lastState = state
-    this.known = { reason, told }
+    this.known = { reason, explained: why && { ...why, reason: told } }
     if (this.repeats === 0) progress?.(`waiting: ${sanitizeText(told)}`)
     // A server may open its port for metrics long before the one for clients.
-    if (node && why?.includes('only on') && this.repeats >= QUIET_EXAMINATIONS)
-      throw new NotReady(`${systemName} is not ready: ${told}`, told, await quoteLogs([node]))
+    if (node && why?.mistake === 'listens-on-localhost' && this.repeats >= QUIET_EXAMINATIONS)
+      throw withMistake(new NotReady(`${systemName} is not ready: ${told}`, told, await quoteLogs([node])), why.mistake)
   }
 }
 
@@ -239,13 +240,13 @@ const throwIfNodeExited = async (request: ReadyRequest, restarts?: Restarts): Pr
   })
   const reason = `${names.join(', ')} ended`
   const log = await quoteLogs(ended.map(({ node }) => node))
-  throw new NotReady(`${systemName} is not ready: ${reason}`, reason, log)
+  throw withMistake(new NotReady(`${systemName} is not ready: ${reason}`, reason, log), 'service-ended')
 }
 
 /** Quotes the logs of the nodes that the reason mentions, or else of those contacted last, or else of all nodes. */
 const explainFailure = async (
   { nodes, helpers = [], systemName, deadlineMs }: ReadyRequest,
-  { reason, asked }: Failure,
+  { reason, mistake, asked }: Failure,
 ): Promise<NotReady> => {
   const all = [...nodes, ...helpers]
   const words = reason.split(/[^\w.-]+/).map((word) => word.replace(/\.+$/, ''))
@@ -256,11 +257,16 @@ const explainFailure = async (
   const names = guessed.map(({ name }) => name).join(', ')
   const hint = suspects === guessed ? ` (last asked: ${names})` : ''
   const summary = `${systemName} is not ready after ${deadlineMs / 1000} s: ${reason}${hint}`
-  return new NotReady(summary, reason, await quoteLogs(suspects))
+  return withMistake(new NotReady(summary, reason, await quoteLogs(suspects)), mistake)
 }
 
-interface Failure {
+/** Why a system is not ready. */
+export interface Explanation {
   readonly reason: string
+  readonly mistake?: Mistake
+}
+
+interface Failure extends Explanation {
   /** The nodes that the check contacted last. */
   readonly asked: ReadonlySet<string> | undefined
 }
@@ -271,9 +277,9 @@ const NO_ANSWER = 'it did not answer'
  * Runs the check once. Returns undefined if the system is ready, and otherwise the reason. Returns early on abort.
  * @throws UsageError or BrokenClient if the system will never be ready
  */
-const checkReadiness = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<string | undefined> =>
+const checkReadiness = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<Explanation | undefined> =>
   new Promise((resolve, reject) => {
-    const interrupt = () => resolve(NO_ANSWER)
+    const interrupt = () => resolve({ reason: NO_ANSWER })
     signal.addEventListener('abort', interrupt)
     ask(signal)
       .then(
@@ -285,10 +291,10 @@ const checkReadiness = (ask: ReadyRequest['ask'], signal: AbortSignal): Promise<
   })
 
 /** Formats an error with its cause, which is where `fetch` reports the address and the socket error. */
-const describeError = (error: unknown): string => {
+const describeError = (error: unknown): Explanation => {
   const message = messageOf(error)
   const cause = error instanceof Error && error.cause instanceof Error ? messageOf(error.cause) : ''
-  return message.includes(cause) ? message : `${message}: ${cause}`
+  return { reason: message.includes(cause) ? message : `${message}: ${cause}`, ...pickMistake(error) }
 }
 
 /** How many log lines to quote: the total for all suspect nodes, and the minimum per node. */

@@ -19,7 +19,7 @@ const withAdvice = (environment: Environment, advise: () => string): Environment
   up: (request) =>
     environment.up(request).catch((error: unknown) => {
       if (!(error instanceof EnvironmentError) || error.kind !== 'unsupported') throw error
-      throw new EnvironmentError(`${error.message}${advise()}`, error.kind)
+      throw Object.assign(error, { message: `${error.message}${advise()}` })
     }),
 })
 

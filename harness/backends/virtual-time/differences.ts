@@ -2,8 +2,10 @@
  * Keeps the blame off a program that has met a difference between the supervisor and Linux
  * (`supervisor/tracee/differences.def`).
  */
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pickMistake, withMistake } from '../../../checkers/core/mistakes.ts'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { EnvironmentError, NotReady } from '../../base/errors.ts'
 import type { RunningCluster } from '../cluster.ts'
@@ -89,14 +91,15 @@ export class KernelDifferenceLog {
    */
   private explainFailedStart(error: unknown): unknown {
     if (!(error instanceof EnvironmentError) || error.kind !== 'not-ready') return error
+    const { mistake } = pickMistake(error)
     const harmful = this.all.findLast((one) => this.mayHarm(one))
     if (harmful !== undefined) {
       const cause = `virtual time may be the cause, because ${describe(harmful)}${this.advise()}`
       const [summary, ...log] = error.message.split('\n')
-      return new EnvironmentError([`${summary}; ${cause}`, ...log].join('\n'), 'abandoned')
+      return withMistake(new EnvironmentError([`${summary}; ${cause}`, ...log].join('\n'), 'abandoned'), mistake)
     }
     if (!(error instanceof NotReady) || this.advise() === '') return error
     const hint = `to rule out virtual time as the cause${this.advise().replace(';', ',')}`
-    return new NotReady(error.summary, error.reason, [...error.log, hint])
+    return withMistake(new NotReady(error.summary, error.reason, [...error.log, hint]), mistake)
   }
 }

@@ -2,6 +2,7 @@
 
 import type { CookieJar } from 'tough-cookie'
 import { codeOf, fieldsOf } from '../../../checkers/core/js-values.ts'
+import { formatHttpError } from '../../../checkers/core/operation-errors.ts'
 import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
 import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
@@ -150,7 +151,7 @@ export class AppCall {
     if (this.context.isVisit && status < 400) return { location: headers.get('location') }
     if (status === 404 && method === 'GET') return null
     const request = `${method ?? 'the request for'} ${url && new URL(url).pathname}`
-    const answer = `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
+    const answer = formatHttpError(request, status, text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' '))
     if (!isRefusal(status) || redirected || !this.isOnlyWrite(method)) throw new Error(answer)
     const refusal = new Refused(answer)
     if (!OUTAGE_STATUS.includes(status)) this.objection = refusal

@@ -2,8 +2,10 @@
  * Runs the checks of `always` and `eventually`. A check runs again on the stored history, where it may not see what it
  * saw in the run.
  */
+
 import type { Checker } from '../../../checkers/core/checker.ts'
 import { copyValue, fieldsOf } from '../../../checkers/core/js-values.ts'
+import { withMistake } from '../../../checkers/core/mistakes.ts'
 import { UnexpectedAnswerError } from '../../../checkers/core/model.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { CheckContext, Condition } from '../../../checkers/data-types/invariants/conditions.ts'
@@ -46,9 +48,8 @@ export const toCondition =
     } catch (error) {
       if (isAssertionError(error)) return describeAssertion(error)
       if (!isLanguageError(error)) return `its check threw: ${messageOf(error)}`
-      throw new UnexpectedAnswerError(
-        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`,
-      )
+      const message = `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`
+      throw withMistake(new UnexpectedAnswerError(message), 'check-threw')
     }
     if (result === false) return 'the invariant is false'
     if (result === undefined) onSilence?.(value, context)

@@ -1,6 +1,9 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
+import { withMistake } from '../../../checkers/core/mistakes.ts'
+import { classifyError } from '../../../harness/base/classify-error.ts'
+import { NotReady } from '../../../harness/base/errors.ts'
 import { conclusionFromReason, deriveConclusion } from '../../contracts/outcome.ts'
 import type { VerdictRecord } from '../../contracts/run.ts'
 import type { NodeLog } from '../log-excerpt.ts'
@@ -330,6 +333,15 @@ describe('the line "next"', () => {
   ])('follows from the error "%s"', (error, advice) => {
     expect(failWith(error)).toMatch(advice)
     expect(failWith(error)).not.toContain('longer run')
+  })
+
+  test('follows from the mistake of a reason, and not from its sentence', () => {
+    const run = { ...register.run, userSystem: 'app.js' }
+    const error = new NotReady('it listens only on 127.0.0.1:80')
+    const advise = () => report({ ...register, run }, deriveConclusion([classifyError(error)]))
+    expect(advise()).toMatch(/^next +The first lines say which node/m)
+    withMistake(error, 'listens-on-localhost')
+    expect(advise()).toMatch(/^SET-UP ERROR .*^next +Make the service listen on 0\.0\.0\.0/ms)
   })
 
   test('does not blame the machine for a wrong command', () => {

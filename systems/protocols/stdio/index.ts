@@ -21,6 +21,7 @@ import {
   type SetCall,
   type Target,
   UsageError,
+  withMistake,
 } from '../../../harness/index.ts'
 import { ClientProgram, ProgramExitedError, type ProgramMessage, quoteTruncated } from './program.ts'
 
@@ -242,7 +243,7 @@ export default {
       program.close()
     } catch (error) {
       await wait(PAUSE_MS)
-      throw error instanceof ProgramExitedError ? new Error(error.message) : error
+      throw error instanceof ProgramExitedError ? withMistake(new Error(error.message), 'client-program') : error
     }
   },
 } satisfies Protocol

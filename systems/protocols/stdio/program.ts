@@ -11,6 +11,7 @@ import {
   type Json,
   killTree,
   processGroupOptions,
+  withMistake,
 } from '../../../harness/index.ts'
 
 /** How long a program may take to start and answer `init`, ms. */
@@ -103,7 +104,7 @@ export class ClientProgram {
   /** Marks the program as broken, kills it, and rejects the pending request. */
   break(how: string, Kind: typeof BrokenClient = BrokenClient): BrokenClient {
     const what = `the client program ${this.command} (for ${this.node}) ${how}`
-    this.broken ??= new Kind([what, ...this.lastErrors()].join('\n'))
+    this.broken ??= withMistake(new Kind([what, ...this.lastErrors()].join('\n')), 'client-program')
     const { waiting } = this
     this.waiting = undefined
     waiting?.reject(this.broken)

@@ -121,7 +121,7 @@ export class TotalOrder implements OrderLayer {
       }
       if (last === Number.POSITIVE_INFINITY && !this.isLatestEpochKnown()) return
       const sequence = this.sequences.get(`${incarnation}/${this.lastDelivered + 1}`)
-      const message = this.messageOf(sequence)
+      const message = this.fullMessageOf(sequence)
       if (sequence === undefined || message === undefined) return
       this.lastDelivered++
       const { assert } = this.options.world
@@ -147,7 +147,7 @@ export class TotalOrder implements OrderLayer {
     return [...this.incarnations].every((incarnation) => known.has(incarnation))
   }
 
-  private messageOf(sequence: BroadcastItem | undefined): BroadcastItem | undefined {
+  private fullMessageOf(sequence: BroadcastItem | undefined): BroadcastItem | undefined {
     const control = sequence && getControlMessage(sequence)
     return control?.kind === 'sequence' ? this.messages.get(control.of) : undefined
   }
@@ -171,7 +171,7 @@ export class TotalOrder implements OrderLayer {
    */
   private closeEpoch([incarnation]: Epoch): Epoch {
     let last = 0
-    while (this.messageOf(this.sequences.get(`${incarnation}/${last + 1}`)) !== undefined) last++
+    while (this.fullMessageOf(this.sequences.get(`${incarnation}/${last + 1}`)) !== undefined) last++
     return [incarnation, last]
   }
 
@@ -190,7 +190,7 @@ export class TotalOrder implements OrderLayer {
     this.hasBegunEpoch = true
     for (const [incarnation, last] of control.past)
       for (let sequence = 1; sequence <= last; sequence++)
-        this.sequenced.add(getItemId(this.messageOf(this.sequences.get(`${incarnation}/${sequence}`))!))
+        this.sequenced.add(getItemId(this.fullMessageOf(this.sequences.get(`${incarnation}/${sequence}`))!))
   }
 }
 

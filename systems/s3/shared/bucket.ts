@@ -3,7 +3,7 @@
  * redirects by default, and these few requests are all that the clients need.
  */
 import { stringify } from 'node:querystring'
-import { type ClusterNode, DefiniteError, MalformedAnswer, messageOf } from '../../../harness/index.ts'
+import { type ClusterNode, DefiniteError, fullMessageOf, MalformedAnswer } from '../../../harness/index.ts'
 import { parseInteger } from '../../shared/clients.ts'
 import { type HttpAnswer, HttpConnection } from '../../shared/http.ts'
 import { hasCode, isConditionFalse, S3Error } from './errors.ts'
@@ -112,7 +112,7 @@ export class Bucket {
    */
   async upload(key: string, content: string, headers: Condition, signal: AbortSignal): Promise<Written> {
     const { query, body } = await this.uploadParts(key, content, signal).catch((cause: unknown) => {
-      throw new DefiniteError(`before the completion: ${messageOf(cause)}`, { cause })
+      throw new DefiniteError(`before the completion: ${fullMessageOf(cause)}`, { cause })
     })
     try {
       const answer = await this.send('POST', key, { query, headers, body }, signal)

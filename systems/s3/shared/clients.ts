@@ -8,8 +8,8 @@ import {
   type Client,
   type ClusterNode,
   DefiniteError,
+  fullMessageOf,
   MalformedAnswer,
-  messageOf,
   type ObjectCall,
   type ReadWriteCall,
   Refused,
@@ -159,7 +159,7 @@ class Objects {
       await refuseOtherValue()
       // A store may reject a concurrent write, and a value that was written again may have a new ETag.
       if (hasCode(error, 'ConditionalRequestConflict') || this.etags.get(`${key} ${from}`) !== etag)
-        throw new DefiniteError(messageOf(error))
+        throw new DefiniteError(fullMessageOf(error))
       // The store says that the condition was false. The checker decides whether it can have been.
       throw new Refused([from, to])
     }
@@ -200,7 +200,7 @@ const sets: Record<S3Options['sets'], (objects: Objects, options: S3Options) => 
         const { elements, etag } = await readBeforeWrite(get(signal))
         const content = JSON.stringify([...elements, element])
         await objects.write(SET, content, expectEtag(etag), signal).catch((error: unknown) => {
-          throw isConditionFalse(error) ? new DefiniteError(messageOf(error)) : error
+          throw isConditionFalse(error) ? new DefiniteError(fullMessageOf(error)) : error
         })
       },
       read: async (signal) => (await get(signal)).elements,

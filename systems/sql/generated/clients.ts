@@ -6,9 +6,9 @@ import {
   type BankCall,
   type Call,
   DefiniteError,
+  fullMessageOf,
   type ListAppendCall,
   MalformedAnswer,
-  messageOf,
   type PredicateCall,
   type Random,
   type RwRegisterCall,
@@ -62,7 +62,7 @@ class Store {
         this.setting = undefined
         if (this.chance.float() < CHORE_SHARE && chores.length > 0)
           await this.send(session.writes, find(grammar.chores, this.chance.pick(chores)).text(name)).catch((error) => {
-            throw new DefiniteError(messageOf(error), { cause: error })
+            throw new DefiniteError(fullMessageOf(error), { cause: error })
           })
         this.setting = setting && find(grammar.settings, setting).text(name)
         return perform(call, signal)

@@ -11,7 +11,7 @@ import {
   type ClientContext,
   type ConsistencyModel,
   type DataType,
-  messageOf,
+  fullMessageOf,
   type Options,
   type OptionValues,
   type Random,
@@ -193,7 +193,7 @@ class Builder {
       await work()
       return true
     } catch (error) {
-      this.rejected.push(`${name}: ${messageOf(error)}`)
+      this.rejected.push(`${name}: ${fullMessageOf(error)}`)
       await this.run('ROLLBACK').catch(() => Promise.reject(error))
       return false
     }

@@ -1,6 +1,8 @@
 /** Reads a visit from a history, and lists the orders of its calls that could explain it. */
+
 import type { History, Operation } from '../../../core/history/history.ts'
 import { fieldsOf, formatValue } from '../../../core/js-values.ts'
+import { readStepStatus } from '../../../core/operation-errors.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { listOperations } from '../calls.ts'
 
@@ -66,7 +68,7 @@ export interface VisitSettings extends VisitNames {
 export const readAnswer = ({ outcome, completion }: Operation): View['answers'][number] => {
   const { error = '', value } = completion ?? {}
   // A success whose body has broken off is no answer.
-  if (outcome === 'info' || error !== '') return { isOk: false, status: Number(/^[45]\d\d\b/.exec(error)) || NO_ANSWER }
+  if (outcome === 'info' || error !== '') return { isOk: false, status: readStepStatus(error) || NO_ANSWER }
   const { $uses: _, ...answer }: Answer = fieldsOf(value)
   return { isOk: outcome === 'ok', ...answer }
 }

@@ -1,7 +1,9 @@
 /**
  * One node of a user's program: a process that reads messages on standard input and prints messages on standard output.
  */
+
 import { mkdirSync, rmSync } from 'node:fs'
+import type { Mistake } from '../../../../checkers/core/mistakes.ts'
 import { describeEnding } from '../../../../checkers/run/processes.ts'
 import type { Exit, Observation } from '../../../../checkers/shared/fault-events.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
@@ -23,7 +25,7 @@ export interface ProgramNodeContext {
    * The program violated the protocol or exited unexpectedly.
    * @param message a description that includes its last output
    */
-  failed(observation: Observation, message: string): void
+  failed(observation: Observation, message: string, mistake?: Mistake): void
 }
 
 const LONGEST_LINE = 2 ** 24
@@ -97,7 +99,7 @@ export class ProgramNode {
           if (this.isMuted) return
           for (const line of this.errors.add(text, host.clock.now())) printed(this.name, line)
         },
-        onStartFailure: (reason) => this.fail(`cannot be started: ${reason}`),
+        onStartFailure: (reason) => this.fail(`cannot be started: ${reason}`, false),
         onExit: (exit) => {
           this.child = undefined
           this.isReady = false
@@ -198,10 +200,10 @@ export class ProgramNode {
   }
 
   /** Reports a protocol violation, and kills the process. */
-  fail(message: string): void {
+  fail(message: string, isStarted = true): void {
     if (this.isEnding) return
     const observation = { kind: 'protocol-error', node: this.name, message } as const
-    this.context.failed(observation, this.describe(message))
+    this.context.failed(observation, this.describe(message), isStarted ? 'program-protocol' : undefined)
     void this.end()
   }
 
@@ -217,7 +219,7 @@ export class ProgramNode {
     }
     const message = this.describe(`ended with ${describeEnding(exit)}`)
     if (hadDiskErrors) this.context.exited(exit)
-    else this.context.failed({ ...exit, isNeverIntended: true }, message)
+    else this.context.failed({ ...exit, isNeverIntended: true }, message, signal === null ? 'program-ended' : undefined)
   }
 
   private release(): void {

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
+import { type Mistake, withMistake } from '../../../../checkers/core/mistakes.ts'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
 import { locateLog } from '../../../../results/store.ts'
@@ -72,9 +73,9 @@ class ProcessCluster {
         for (const listener of this.listeners) listener({ node, text })
       },
       exited: (exit) => this.observe?.(exit),
-      failed: (observation, message) => {
+      failed: (observation, message, mistake) => {
         this.hasFailed = true
-        this.reportFailure(observation, message)
+        this.reportFailure(observation, message, mistake)
         // The run is ending, so clients need not wait for replies.
         for (const conversation of this.conversations) void conversation.close()
       },
@@ -152,11 +153,11 @@ class ProcessCluster {
     }
   }
 
-  private reportFailure(observation: Observation, message: string): void {
+  private reportFailure(observation: Observation, message: string, mistake?: Mistake): void {
     const { sandboxHint } = this.host
     const hinted = sandboxHint === undefined || observation.kind !== 'exit' ? message : `${message}; ${sandboxHint}`
     // A program that has started once has what it needs. The hint would only talk its author out of a real bug.
-    if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
+    if (this.observe === undefined) this.failure ??= withMistake(new EnvironmentError(hinted, 'not-ready'), mistake)
     else this.observe(observation)
   }
 

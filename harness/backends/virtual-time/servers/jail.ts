@@ -2,8 +2,10 @@
  * Turns a node's specification into a jail of the supervisor (`supervisor/jails/jails.c`), as an engine turns it into a
  * container.
  */
+
 import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { withMistake } from '../../../../checkers/core/mistakes.ts'
 import { isInside } from '../../../../results/platform.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { NodeSpec, VolumeMount } from '../../../plugin/container.ts'
@@ -189,7 +191,7 @@ const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
   const refuse = (why: string) =>
     new EnvironmentError(`disk faults cannot act on ${plan.peer.name}: ${why}`, 'unsupported')
   const data = findData(plan)
-  if (data === undefined) throw refuse(NO_DATA_FOLDER)
+  if (data === undefined) throw withMistake(refuse(NO_DATA_FOLDER), 'no-data-folder')
   if (hasLink(plan.image, data)) throw refuse(`the path ${data} has a symbolic link`)
   const { volumes = [], memoryFolders = {} } = plan.spec.settings ?? {}
   const others = all.flatMap((other) => (other === plan ? [] : (other.spec.settings?.volumes ?? [])))

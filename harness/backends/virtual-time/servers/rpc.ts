@@ -2,7 +2,9 @@
  * Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of
  * pipes.
  */
+
 import { fieldsOf } from '../../../../checkers/core/js-values.ts'
+import { pickMistake } from '../../../../checkers/core/mistakes.ts'
 import { BrokenClient, DefiniteError, EnvironmentError, messageOf, Refused, UsageError } from '../../../base/errors.ts'
 import { MalformedAnswer } from '../../../base/malformed-answer.ts'
 import { decodeLine, encodeLine } from './rpc-encoding.ts'
@@ -31,7 +33,8 @@ const encodeError = (thrown: unknown, depth = 0): EncodedError => {
   const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown))
   const { code, kind, cause } = fieldsOf(error)
   const { name, message } = error
-  const fields = { name, message, code, kind, value: error instanceof Refused ? error.value : undefined }
+  const value = error instanceof Refused ? error.value : undefined
+  const fields = { name, message, code, kind, value, ...pickMistake(error) }
   return {
     kind: ERROR_CLASSES.findIndex((one) => error instanceof one),
     fields,

@@ -1,5 +1,7 @@
 /** Runs the steps and the reads of a visit. On virtual time, this code runs under the supervisor. */
+
 import type { CookieJar } from 'tough-cookie'
+import { formatStepError } from '../../../../checkers/core/operation-errors.ts'
 import {
   type Answer,
   NO_ANSWER,
@@ -52,7 +54,8 @@ export class VisitSteps {
     if (isRefusal(status ?? 0)) throw new Refused({ status, body })
     if (error instanceof Refused) throw new Refused({ status: 'a refusal', body })
     if (error instanceof DefiniteError || isAssertionError(error)) throw error
-    if (error !== undefined || status! >= 400) throw status ? new Error(`${status} (${messageOf(error ?? '')})`) : error
+    if (error !== undefined || status! >= 400)
+      throw status ? new Error(formatStepError(status, messageOf(error ?? ''))) : error
     if (!input?.isUnheard && !this.successes.has(name)) this.successes.set(name, { result, cookies })
     return { ...(status && { status }), body: result, ...($uses[0] && { $uses }) }
   }

@@ -7,6 +7,7 @@ import {
   type Body,
   type ClientContext,
   DefiniteError,
+  fullMessageOf,
   type Json,
   type NodeConnection,
   Refused,
@@ -140,5 +141,5 @@ class OpenTransaction implements Transaction {
 /** Rethrows any error as a DefiniteError. */
 const throwDefinite = (error: unknown): never => {
   if (error instanceof DefiniteError) throw error
-  throw new DefiniteError(error instanceof Error ? error.message : String(error))
+  throw new DefiniteError(fullMessageOf(error))
 }

@@ -1,0 +1,21 @@
+/**
+ * The errors of operations that programs read. A history has only a text for an error, so these begin with their code.
+ * Stored histories contain them: a beginning must never change.
+ */
+
+export const formatTimeout = (ms: number): string => `timed out after ${ms} ms`
+
+export const isTimeout = (error: string): boolean => error.startsWith('timed out')
+
+/** @param request such as `POST /orders` */
+export const formatHttpError = (request: string, status: number, body: string): string =>
+  `${request}: ${status} ${body}`.trim()
+
+/** Also reads `HTTP 404: …` of `--client http`. The body may name other codes. */
+export const readHttpStatus = (error: string): number => Number(/^(?:HTTP|[A-Z]+ \/\S*:) (\d{3})\b/.exec(error)?.[1])
+
+/** The error of a step of a visit that has got an answer. */
+export const formatStepError = (status: number, message: string): string => `${status} (${message})`
+
+/** NaN unless the status is that of a failure. */
+export const readStepStatus = (error: string): number => Number(/^[45]\d\d\b/.exec(error)?.[0])
