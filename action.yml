@@ -22,10 +22,6 @@ inputs:
   backend:
     description: docker, sim, virtual-time or auto, for entries that do not say it. Defaults to the value in the configuration file.
     default: ''
-  cluster:
-    description: The former name of `backend`.
-    deprecationMessage: Use `backend` instead.
-    default: ''
   merge:
     description: Run no tests, but merge the reports of all shards in this folder.
     default: ''
@@ -130,7 +126,6 @@ runs:
         SHARD: ${{ inputs.shard }}
         SEED: ${{ inputs.seed }}
         BACKEND: ${{ inputs.backend }}
-        CLUSTER: ${{ inputs.cluster }}
         MERGE: ${{ inputs.merge }}
         OUTPUT: ${{ inputs.output }}
       run: |
@@ -142,7 +137,7 @@ runs:
           [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
           [ -z "$SHARD" ] || words+=(--shard "$SHARD")
           [ -z "$SEED" ] || words+=(--seed "$SEED")
-          [ -z "$BACKEND$CLUSTER" ] || words+=(--backend "${BACKEND:-$CLUSTER}")
+          [ -z "$BACKEND" ] || words+=(--backend "$BACKEND")
           [ -z "$CONFIG" ] || words+=("$CONFIG")
         fi
         [ ! -d "$SUPERVISOR" ] || export SCHISM_SUPERVISOR=$SUPERVISOR

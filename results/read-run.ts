@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { aliases } from './aliases.ts'
 import { readJson } from './archive/read-json.ts'
 import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './contracts/branches.ts'
 import { withMigration } from './contracts/migrations.ts'
@@ -21,7 +20,6 @@ export const readBranches = (folder: string): BranchesRecord | undefined =>
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
 const SAFE_OPTIONS: ReadonlySet<string> = new Set([
   '--option',
-  ...Object.keys(aliases.options).map((name) => `--${name}`),
   ...parameterNames.filter((name) => name !== 'image').map((name) => `--${toOptionName(name)}`),
 ])
 
@@ -36,7 +34,5 @@ const namesNoCode = (command: string): boolean =>
  */
 export const readRun = (folder: string): RunRecord => {
   const run = readJson(join(folder, files.run), withMigration('run', runRecord))
-  // The virtual machine is gone, but `schism replay` can still repeat its runs in containers.
-  const isUsable = namesNoCode(run.command) && !run.command.includes(' --cluster vm')
-  return isUsable ? run : { ...run, command: formatReplayCommand(folder) }
+  return namesNoCode(run.command) ? run : { ...run, command: formatReplayCommand(folder) }
 }

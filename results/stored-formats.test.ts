@@ -68,7 +68,7 @@ test.each([
   ['machine', { backend: 'docker' }],
   ['no-backend', {}],
   ['no-assertions', { assertions: 'off' }],
-  ['exact-on', { exactOn: { platform: 'linux/x64' } }],
+  ['exact-on', {}],
   ['fault-name', {}],
 ])('a finding of the earlier shape %s opens', (name, fields) => {
   const { seed, violates, schedule } = readRaw(`earlier/${name}.json`)

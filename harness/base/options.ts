@@ -8,11 +8,23 @@ import {
   type OptionDeclarations,
   parseOption,
 } from '../../checkers/core/options.ts'
-import { resolveOptionAliases } from '../../results/aliases.ts'
 import { parameterNames, toOptionName } from '../../results/contracts/run-parameters.ts'
 import type { Options, OptionTexts, OptionValues } from '../plugin/options.ts'
 import { UsageError } from './errors.ts'
 import { formatDidYouMean } from './suggestion.ts'
+
+/**
+ * Every `settle` can also be given as a number of milliseconds, in `settle-ms` or `grace-ms`, unless a plug-in declares
+ * that name itself. A later option wins, as the user's does over a stored one, but `grace-ms` never over `settle-ms`.
+ */
+export const normalizeSettle = (given: OptionTexts, declared: OptionDeclarations): OptionTexts => {
+  const entries = Object.entries(given).flatMap(([name, text]): [string, string][] => {
+    const isSettle = ['settle-ms', 'grace-ms'].includes(name) && 'settle' in declared && !(name in declared)
+    if (!isSettle) return [[name, text]]
+    return name === 'grace-ms' && 'settle-ms' in given ? [] : [['settle', `${text}ms`]]
+  })
+  return Object.fromEntries(entries)
+}
 
 /**
  * Parses the options that a user gave, and adds the defaults of the others.
@@ -23,7 +35,7 @@ import { formatDidYouMean } from './suggestion.ts'
 export function parseOptions(declared: Options, given: OptionTexts, place?: string): OptionValues
 export function parseOptions(declared: OptionDeclarations, given: OptionTexts, place?: string): DeclaredValues
 export function parseOptions(declared: OptionDeclarations, texts: OptionTexts, place = '--option'): DeclaredValues {
-  const given = resolveOptionAliases(texts, declared)
+  const given = normalizeSettle(texts, declared)
   const names = Object.keys(declared)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
   if (unknown !== undefined) {
@@ -46,7 +58,7 @@ export function parseOptions(declared: OptionDeclarations, texts: OptionTexts, p
  * @throws UsageError for a value that is not allowed, which an edited `run.json` may contain
  */
 export const readDeclaredOptions = ({ options }: { readonly options: Options }, texts: OptionTexts): OptionValues => {
-  const own = Object.entries(resolveOptionAliases(texts, options)).filter(([name]) => Object.hasOwn(options, name))
+  const own = Object.entries(normalizeSettle(texts, options)).filter(([name]) => Object.hasOwn(options, name))
   return parseOptions(options, Object.fromEntries(own))
 }
 

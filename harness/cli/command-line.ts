@@ -2,7 +2,6 @@
  * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No
  * error may escape: Node would exit with 1, which means "violation found".
  */
-import { aliases, findAlias } from '../../results/aliases.ts'
 import {
   type Conclusion,
   conclusionFromReason,
@@ -19,7 +18,6 @@ import { UsageErrors } from '../base/input-errors.ts'
 import { addPasswordsIn, addShellVariables } from '../base/secrets.ts'
 import { chooseForceColor } from './colours.ts'
 import { loadCommands } from './commands.ts'
-import { parsePlainArguments } from './plain-arguments.ts'
 
 /**
  * Runs a command, prints its output, and returns the exit code of the process. Never throws.
@@ -36,25 +34,12 @@ export const runCommandLine = async (argv: readonly string[], giveUp: (code: Exi
   }
 }
 
-/** Replaces other spellings: `help test`, `version`, `-v`, and the aliases of commands, options and backends. */
-const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[] => {
-  if (first === undefined) return []
-  if (first === 'help' && rest[0]?.startsWith('-') === false) return toStandardWords([rest[0], '--help'])
-  if (rest.length === 0 && ['version', '-v', '-V'].includes(first)) return ['--version']
-  const words: string[] = [...(findAlias(aliases.commands, first) ?? [first])]
-  for (let at = 0; at < rest.length; at++) {
-    const [, name, given] = /^--([^=]+)(?:=(.*))?$/s.exec(rest[at]!) ?? []
-    const start = name === 'backend' ? '--backend=' : findAlias(aliases.options, name)
-    const value = start && (given ?? (rest[at + 1]?.startsWith('-') ? undefined : rest[++at]))
-    if (start === undefined) words.push(rest[at]!)
-    else if (value === undefined) words.push(start.replace(/=.*/, ''))
-    else words.push(start + (start === '--backend=' ? resolveBackendNames(value) : value))
-  }
-  return words
+/** Replaces other spellings: `help test`, `version` and `-v`. */
+const toStandardWords = (argv: readonly string[]): readonly string[] => {
+  const [first = '', second] = argv
+  if (first === 'help' && second?.startsWith('-') === false) return [second, '--help']
+  return second === undefined && ['version', '-v', '-V'].includes(first) ? ['--version'] : argv
 }
-
-const resolveBackendNames = (list: string): string =>
-  list.replaceAll(/[^,]+/g, (name) => findAlias(aliases.backends, name) ?? name)
 
 const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promise<readonly Conclusion[]> => {
   const force = chooseForceColor(argv, process.env)
@@ -79,24 +64,8 @@ const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promis
     console.log((await import('./short-help.ts')).formatShortHelp(command))
     return [VALID]
   }
-  // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
-  const words = name === 'check' ? argv : (await import('./maelstrom-options.ts')).replaceMaelstromOptions(argv)
   const signal = interrupts.listen(command?.interrupted)
-  const plain = command && parsePlainArguments(command, words)
-  if (command && plain) return command.run(plain, signal)
-  const { createParser } = await import('./parser.ts')
-  // yargs answers `--help` and `--version` without running a command, so they count as successful from the start.
-  const isAnswered = argv.includes('--help') || argv[0] === '--version'
-  let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
-  const cli = createParser(words, {
-    known,
-    signal,
-    done: (result) => {
-      conclusions = result
-    },
-  })
-  await cli.parseAsync()
-  return conclusions
+  return (await import('./parser.ts')).parseAndRun(argv, known, signal)
 }
 
 /**

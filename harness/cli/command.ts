@@ -1,5 +1,5 @@
 /** Defines commands and parses their options. Every invalid option gives a one-line error. */
-import type { CommandModule, Options } from 'yargs'
+import type { Argv, Options } from 'yargs'
 import { describeDefault, type OptionDeclaration, type OptionValue, parseOption } from '../../checkers/core/options.ts'
 import type { Conclusion } from '../../results/contracts/outcome.ts'
 import {
@@ -151,40 +151,28 @@ const toYargsOption = (option: CommandOption): Options => {
   }
 }
 
-interface YargsModuleOptions {
-  readonly signal: AbortSignal
-  readonly done: (conclusions: readonly Conclusion[]) => void
-  /** Whether help may be printed. If not, the options are hidden. */
-  readonly showsHelp: boolean
+/** Tells yargs the options of a command. @param showsHelp whether help may be printed; if not, they are hidden */
+export const declareOptions = (yargs: Argv, command: Command, showsHelp: boolean): Argv => {
+  for (const [name, option] of Object.entries(command.positional ?? {})) {
+    const { requiresArg: _, demandOption: __, ...positional } = toYargsOption(option)
+    yargs.positional(name, { ...positional, type: 'string' })
+  }
+  const options = Object.entries(listOptions(command))
+  for (const [name, option] of options)
+    yargs.option(name, { ...toYargsOption(option), ...(!showsHelp && { hidden: true }) })
+  if (!showsHelp) return yargs
+  const { common = [] } = command
+  for (const [group, heading] of Object.entries(optionGroups)) {
+    const names =
+      group === 'common'
+        ? [...common]
+        : options.flatMap(([name, one]) => ((one.group ?? 'own') === group && !common.includes(name) ? [name] : []))
+    yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
+  }
+  // Print the examples in the epilogue. yargs would wrap long example commands, and then they could not be copied.
+  const lines = command.examples.map(([line, what]) => `  npx schism ${line}\n      ${what}`)
+  return yargs.epilogue(['Examples:', ...lines].join('\n'))
 }
-
-/** Converts a command for yargs; `done` receives its conclusions. */
-export const toYargsModule = (command: Command, { signal, done, showsHelp }: YargsModuleOptions): CommandModule => ({
-  command: command.command,
-  describe: command.describe,
-  builder: (yargs) => {
-    for (const [name, option] of Object.entries(command.positional ?? {})) {
-      const { requiresArg: _, demandOption: __, ...positional } = toYargsOption(option)
-      yargs.positional(name, { ...positional, type: 'string' })
-    }
-    const options = Object.entries(listOptions(command))
-    for (const [name, option] of options)
-      yargs.option(name, { ...toYargsOption(option), ...(!showsHelp && { hidden: true }) })
-    if (!showsHelp) return yargs
-    const { common = [] } = command
-    for (const [group, heading] of Object.entries(optionGroups)) {
-      const names =
-        group === 'common'
-          ? [...common]
-          : options.flatMap(([name, one]) => ((one.group ?? 'own') === group && !common.includes(name) ? [name] : []))
-      yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
-    }
-    // Print the examples in the epilogue. yargs would wrap long example commands, and then they could not be copied.
-    const lines = command.examples.map(([line, what]) => `  npx schism ${line}\n      ${what}`)
-    return yargs.epilogue(['Examples:', ...lines].join('\n'))
-  },
-  handler: async (given) => done(await command.run(parseArguments(command, given), signal)),
-})
 
 /**
  * Parses raw option values into a command's arguments. @throws UsageError naming the option, the value and what was

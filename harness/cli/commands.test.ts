@@ -6,7 +6,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
-import { beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
@@ -16,7 +16,7 @@ import { markRunAsLive } from '../base/heartbeat.ts'
 import { commandIn } from '../testing/command.ts'
 import { chooseForceColor } from './colours.ts'
 import { commands, loadCommands } from './commands.ts'
-import { createParser } from './parser.ts'
+import { parseAndRun } from './parser.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const bin = join(root, 'bin', 'schism.mjs')
@@ -159,19 +159,9 @@ describe('the examples of --help', () => {
     const command = await commands[name]!()
     expect(command.examples.length).toBeGreaterThan(0)
     for (const [example] of command.examples) {
-      const words = splitWords(example)
-      let understood = false
-      const dry = { ...command, run: async () => [] }
-      const signal = new AbortController().signal
-      const cli = createParser(words, {
-        known: [dry],
-        signal,
-        done: () => {
-          understood = true
-        },
-      })
-      await cli.parseAsync()
-      expect(understood, example).toBe(true)
+      const run = vi.fn(async () => [])
+      await parseAndRun(splitWords(example), [{ ...command, run }], new AbortController().signal)
+      expect(run, example).toHaveBeenCalledOnce()
     }
   })
 
@@ -314,8 +304,7 @@ describe('the CLI', () => {
     [['test', 'compose.yaml'], /^compose.yaml: expected a test file that names this file/],
   ])('%j is rejected with a one-line error', async (args, says) => {
     const known = await loadCommands(args[0])
-    const cli = createParser(args, { known, signal: new AbortController().signal, done: () => {} })
-    const refused = await (async () => cli.parseAsync())().catch((error: Error) => error)
+    const refused = await parseAndRun(args, known, new AbortController().signal).catch((error: Error) => error)
     expect(refused).toMatchObject({ message: expect.stringMatching(says) })
     expect(['UsageError', 'StoreError']).toContain((refused as Error).name)
     expect((refused as Error).message).not.toContain('\n')

@@ -29,8 +29,7 @@ import { resolveSystem } from '../targets/resolve.ts'
 import { mutatedArgv, mutatedData, mutatedText } from '../testing/mutations.ts'
 import type { Command } from './command.ts'
 import { loadCommands } from './commands.ts'
-import { replaceMaelstromOptions } from './maelstrom-options.ts'
-import { createParser } from './parser.ts'
+import { parseAndRun } from './parser.ts'
 import { parsePairs } from './shared-options.ts'
 import { parseSystem } from './system-options.ts'
 
@@ -94,9 +93,7 @@ test('mutated command lines are accepted or refused, without a crash or a hang',
   await fuzz(40, inputs, async (argv) => {
     const [command] = await loadCommands(argv[0])
     const known = [{ ...command!, run: argv[0] === 'test' ? planTest : async () => [] }]
-    const signal = new AbortController().signal
-    const parser = createParser(replaceMaelstromOptions(argv), { known, signal, done: warn })
-    await parser.parseAsync()
+    await parseAndRun(argv, known, new AbortController().signal)
   })
 })
 

@@ -1,6 +1,6 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
-import type { Conclusion } from '../../results/contracts/outcome.ts'
+import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { findOutputWidth } from '../../results/report/wrap.ts'
 import { UsageError } from '../base/errors.ts'
 import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'
@@ -11,22 +11,22 @@ import {
   commonOptions,
   DASH_PLACEHOLDER,
   DURATION_HINT,
+  declareOptions,
   listOptions,
+  parseArguments,
   TIME_UNIT,
-  toYargsModule,
 } from './command.ts'
 import { commands } from './commands.ts'
-import { maelstromOptions } from './maelstrom-options.ts'
 
-export interface ParserOptions {
-  readonly known: readonly Command[]
-  readonly signal: AbortSignal
-  /** Receives the command's conclusions. */
-  readonly done: (conclusions: readonly Conclusion[]) => void
-}
-
-/** Creates a parser that runs the command named in the arguments. @throws UsageError while parsing */
-export const createParser = (argv: readonly string[], { known, signal, done }: ParserOptions): Argv => {
+/** Runs the command that the arguments name, or prints its help. @throws UsageError */
+export const parseAndRun = async (
+  written: readonly string[],
+  known: readonly Command[],
+  signal: AbortSignal,
+): Promise<readonly Conclusion[]> => {
+  const hasProgram = written.some((word) => /^--(bin|program)/.test(word))
+  const maelstrom = hasProgram ? await import('./maelstrom-options.ts') : undefined
+  const argv = maelstrom?.replaceMaelstromOptions(written) ?? written
   // yargs lays out the help for every command line, which takes far longer than parsing it.
   const showsHelp = argv.some((word) => word.includes('help'))
   const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
@@ -41,7 +41,9 @@ export const createParser = (argv: readonly string[], { known, signal, done }: P
     .exitProcess(false)
     .fail((message: string | null, error) => {
       // `message` is null if the command threw the error, and not the parser.
-      throw message === null ? error : new UsageError(explainParseError(message, argv, known))
+      throw message === null
+        ? error
+        : new UsageError(explainParseError(message, argv, known, maelstrom?.maelstromOptions))
     })
   // Every value is read as text, so yargs' types would mislead. Its type definitions lack this method.
   ;(cli as unknown as { usageConfiguration(settings: object): void }).usageConfiguration({
@@ -50,12 +52,25 @@ export const createParser = (argv: readonly string[], { known, signal, done }: P
   // After a command, `--version` means the version of the tested system.
   if (argv[0] === '--version') cli.version(version)
   else cli.version(false)
-  for (const command of known) cli.command(toYargsModule(command, { signal, done, showsHelp }))
-  return cli
+  // yargs answers `--help` and `--version` without running a command, so they count as successful from the start.
+  let conclusions: readonly Conclusion[] = written.includes('--help') || written[0] === '--version' ? [VALID] : []
+  for (const command of known) {
+    const builder = (own: Argv): Argv => declareOptions(own, command, showsHelp)
+    cli.command(command.command, command.describe, builder, async (given) => {
+      conclusions = await command.run(parseArguments(command, given), signal)
+    })
+  }
+  await cli.parseAsync()
+  return conclusions
 }
 
 /** Improves yargs' message with a suggestion. yargs would treat the word after an unknown option as its value. */
-const explainParseError = (message: string, argv: readonly string[], known: readonly Command[]): string => {
+const explainParseError = (
+  message: string,
+  argv: readonly string[],
+  known: readonly Command[],
+  moreOptions: readonly string[] = [],
+): string => {
   const word = argv.find((one) => !one.startsWith('-')) ?? ''
   const command = known.find(({ command }) => command.split(' ')[0] === word)
   if (command === undefined && word !== '')
@@ -63,11 +78,10 @@ const explainParseError = (message: string, argv: readonly string[], known: read
   const options = Object.entries<CommandOption>(command ? listOptions(command) : commonOptions)
   const names = ['help', ...options.flatMap(([name, { alias = [] }]) => [name, alias].flat())]
   const stranger = argv.map((one) => one.split('=')[0]!).find((one) => isUnknownOption(one, names))
-  if (argv.some((word) => word.startsWith('--program'))) names.push(...maelstromOptions)
   if (stranger !== undefined) {
     const meant = findClosestName(
       stranger.replace(/^-+/, ''),
-      names.filter(({ length }) => length > 1),
+      [...names, ...moreOptions].filter(({ length }) => length > 1),
     )
     const hint =
       meant === undefined ? `"${`schism ${word}`.trim()} --help" lists the options` : `did you mean "--${meant}"?`
@@ -77,8 +91,6 @@ const explainParseError = (message: string, argv: readonly string[], known: read
     const [example] = command.examples[0]!
     return `too few arguments: expected schism ${command.command}, as in "schism ${example}"`
   }
-  if (/Argument: backend, Given: "vm"/.test(message))
-    return '--backend vm: the virtual machine was removed; use --backend virtual-time for exact replays'
   const [, name, value = ''] = /Argument: (\S+), Given: "(.*?)", Choices/s.exec(message) ?? []
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
   if (chosen && chosen.type === 'choice') {

@@ -48,7 +48,7 @@ test('--help loads no command', () => {
   expect(own.length).toBeLessThan(25)
 })
 
-test('check loads no schemas, no yargs and few files, and runs the checkers on a worker thread', () => {
+test('check loads no schemas and few files, and runs the checkers on a worker thread', () => {
   const { threads, packages, own } = listLoaded('check', writeHistory('a.jsonl'))
   expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'piscina', 'shlex'])
   expect(own.filter((url) => url.endsWith('/zod.js'))).toEqual([])
@@ -62,7 +62,7 @@ test('a simulation with your own workload loads no drivers, and no module a seco
   writeFileSync(join(folder, 'mine.ts'), source)
   const run = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']
   const { packages, own } = listLoaded('test', ...run, '--workload', './mine.ts')
-  const large = ['dockerode', 'execa', 'fast-check', 'ioredis', 'undici', 'yaml', 'yargs']
+  const large = ['dockerode', 'execa', 'fast-check', 'ioredis', 'undici', 'yaml']
   expect(packages.filter((name) => large.includes(name))).toEqual([])
   expect(own.filter((url) => !url.includes('/dist/packed/'))).toEqual([])
   expect(own.length).toBeLessThan(300)

@@ -1,7 +1,6 @@
 /** Plans the search of a hunt, opens its executor and sets up the minimizer. */
 
 import { join, resolve } from 'node:path'
-import { resolveOptionAliases } from '../../results/aliases.ts'
 import { testsApplication } from '../../results/contracts/application.ts'
 import type { BackendName } from '../../results/contracts/backends.ts'
 import { runParameters } from '../../results/contracts/run-parameters.ts'
@@ -11,6 +10,7 @@ import { backends, isQuick } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
+import { normalizeSettle } from '../base/options.ts'
 import type { RunResult } from '../executor/executor.ts'
 import { type Job, toBranchJob } from '../executor/job.ts'
 import { supportedWorkloads } from '../run/choose-workload.ts'
@@ -194,7 +194,7 @@ const requireOptionsOfAllWorkloads = ({ parameters, options }: HuntRequest, { sy
   for (const option of Object.keys(options).filter((name) => !Object.hasOwn(system.options, name))) {
     const having = drawn.filter((name) => {
       const declared = catalog.workloads.get(name)!.options
-      return Object.keys(resolveOptionAliases({ [option]: '' }, declared)).every((one) => Object.hasOwn(declared, one))
+      return Object.keys(normalizeSettle({ [option]: '' }, declared)).every((one) => Object.hasOwn(declared, one))
     })
     if (having.length > 0 && having.length < drawn.length)
       throw new UsageError(`--option ${option}: not every workload has it; name one of ${having.join(', ')}`)

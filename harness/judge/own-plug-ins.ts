@@ -8,8 +8,8 @@
 
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { aliases } from '../../results/aliases.ts'
 import { TEST_WORKLOAD } from '../../results/contracts/application.ts'
+import { formerFaults } from '../../results/contracts/former-faults.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import { printableLine } from '../../results/report/text.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
@@ -85,8 +85,8 @@ export const isTest = (found: unknown): found is Test => kindOfDefinition(found)
 const addPlugIn = <C extends Definitions>(catalog: C, kind: Kind, plugIn: { readonly origin: PlugInOrigin }): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
-  const isAlias = kind === 'fault' && Object.hasOwn(aliases.faults, plain)
-  const free = isAlias || listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
+  const isInStoredFiles = kind === 'fault' && formerFaults.has(plain)
+  const free = isInStoredFiles || listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
   const name = isTest(plugIn) ? TEST_WORKLOAD : free
   const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]
   const other = known.get(name)?.origin

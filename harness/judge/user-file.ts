@@ -8,7 +8,6 @@ import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { aliases, findAlias } from '../../results/aliases.ts'
 import { BundleError, type BundleRequest, bundle } from '../base/bundle.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { findDeclarationProblem } from '../base/options.ts'
@@ -43,7 +42,7 @@ const extension = extname(import.meta.filename)
 export const resolveSchismModule = (name: string): string | undefined => {
   if (!/^schism(\/|$)/.test(name)) return undefined
   const { exports } = JSON.parse(readFileSync(pathInPackage('package.json'), 'utf8'))
-  const entry = exports[(findAlias(aliases.entries, name) ?? name).replace('schism', '.')]
+  const entry = exports[name.replace('schism', '.')]
   const [, module] = /^\.\/dist\/packed\/(.*)\.js$/.exec(entry?.default ?? entry) ?? []
   return module && join(root, module + extension)
 }

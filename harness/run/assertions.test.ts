@@ -56,8 +56,7 @@ test('a run without assertions is valid, and its command and a finding of it say
   const { outcome, simulated } = await simulate({ schedule, assertions: 'off' })
   expect([outcome, simulated.activity.assertions]).toEqual(['valid', undefined])
   expect(simulated.run.command).toContain('--assertions off')
-  const { assertions: _, ...old } = simulated.run
-  expect(findingSpec.parse(old).assertions).toBe('off')
+  expect(findingSpec.parse(simulated.run).assertions).toBe('off')
 })
 
 test('assertions that hold leave the history unchanged, and a hunt lists those that it never reached', async () => {

@@ -5,7 +5,6 @@
 
 import { randomInt } from 'node:crypto'
 import { describeDefault } from '../../checkers/core/options.ts'
-import { resolveOptionAliases } from '../../results/aliases.ts'
 import type { BackendName } from '../../results/contracts/backends.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/contracts/finding.ts'
 import type { RunSpec } from '../../results/contracts/run.ts'
@@ -16,6 +15,7 @@ import type { RunRequirements, Target } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
+import { normalizeSettle } from '../base/options.ts'
 import { version } from '../base/version.ts'
 import { isTest } from '../judge/own-plug-ins.ts'
 import type { Workload } from '../plugin/workload.ts'
@@ -153,7 +153,7 @@ export const readFinding = (file: string, rules?: FileRules): FindingPlan | unde
  */
 export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): readonly string[] => {
   const known = findOptions(plan, catalog)
-  const options = resolveOptionAliases(plan.options, known)
+  const options = normalizeSettle(plan.options, known)
   const gone = Object.keys(options).filter((name) => !Object.hasOwn(known, name))
   const fresh = Object.keys(known).filter((name) => !Object.hasOwn(options, name))
   return [
@@ -168,7 +168,7 @@ export const listChangesSinceFinding = (plan: FindingPlan, catalog: Catalog): re
 /** The options of a finding that still exist. */
 const selectKnownOptions = (plan: FindingPlan, catalog: Catalog): RunSpec['options'] => {
   const known = findOptions(plan, catalog)
-  const options = resolveOptionAliases(selectReplayedOptions(plan, catalog), known)
+  const options = normalizeSettle(selectReplayedOptions(plan, catalog), known)
   return Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(known, name)))
 }
 

@@ -6,7 +6,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { resolveBackendAlias } from '../aliases.ts'
 import { omitUndefined } from '../defined.ts'
 import { decodeText } from '../utf8.ts'
 import { type BackendName, backendTraits } from './backends.ts'
@@ -37,7 +36,7 @@ const options = z.record(z.string(), z.string())
  * short.
  */
 const parameters = z
-  .preprocess(resolveBackendAlias, z.record(z.string(), z.json()))
+  .record(z.string(), z.json())
   .refine(
     (given) => parameterValues.strict().safeParse({ seed: 1, ...given }).success,
     'expected parameters of a run',

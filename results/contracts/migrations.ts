@@ -2,7 +2,6 @@
 
 import { z } from 'zod'
 import { type Cause, compareAmounts, toFieldPath } from '../../checkers/core/cause.ts'
-import { resolveBackendAlias } from '../aliases.ts'
 import { omitUndefined } from '../defined.ts'
 import { type Format, storedVersions } from './versions.ts'
 
@@ -11,16 +10,20 @@ type Fields = Readonly<Record<string, unknown>>
 const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The backend was called `cluster`. Runs of the virtual machine move to `docker`, which runs the same containers. */
+/** Runs of the virtual machine move to `docker`, which runs the same containers. */
+const FORMER_BACKENDS = new Map<unknown, string>([
+  ['lockstep', 'virtual-time'],
+  ['vm', 'docker'],
+])
+
+/** The backend was called `cluster`. If somebody has added `backend` to an old file, it wins. */
 const nameBackend = ({ cluster, machine, ...rest }: Fields): Fields => {
-  // If somebody has added `backend` to an old file, it wins over `cluster`.
   const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
-  if (backend === undefined) return rest
-  return resolveBackendAlias({ ...rest, backend: backend === 'vm' ? 'docker' : backend }) as Fields
+  return backend === undefined ? rest : { ...rest, backend: FORMER_BACKENDS.get(backend) ?? backend }
 }
 
-/** The specification in a run or a finding of version 1. */
-const upgradeSpec = (spec: Fields): Fields => nameBackend(spec)
+/** The specification in a run or a finding of version 1. One from before assertions must replay without them. */
+const upgradeSpec = (spec: Fields): Fields => nameBackend({ assertions: 'off', ...spec })
 
 const CRASH =
   /^\S+ ended with (?:(SIG\w+)|exit code (\d+)|an exception)(?: after SIG\w+)?(?: in (.+?) \([^()]+\))?.*? at \d/
@@ -45,7 +48,7 @@ const readCause = (type: unknown, summary: string): Cause => {
   return { fields: [{ path: toFieldPath(path), ...omitUndefined({ amount }) }] }
 }
 
-const upgradeFinding = (finding: Fields): Fields => {
+const upgradeFinding = ({ exactOn: _, ...finding }: Fields): Fields => {
   const { violates } = finding
   if (!isFields(violates) || typeof violates.summary !== 'string') return upgradeSpec(finding)
   return upgradeSpec({ ...finding, violates: { cause: readCause(violates.anomaly, violates.summary), ...violates } })

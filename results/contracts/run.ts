@@ -22,8 +22,7 @@ export const runSpec = z.object({
     .exactOptional()
     .describe('environment variables that its compose file uses; null: the value may be secret'),
   ...parameterValues.shape,
-  // A record without this field was made before assertions existed, and must replay to the same history.
-  assertions: parameterValues.shape.assertions.unwrap().default('off'),
+  assertions: parameterValues.shape.assertions.unwrap(),
   backend: z.enum(backendNames),
   workload: z.string(),
   workloadFile: z.string().exactOptional().describe('file of your own workload'),

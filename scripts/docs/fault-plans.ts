@@ -6,7 +6,6 @@ import { z } from 'zod'
 import type { Catalog } from '../../harness/base/catalog.ts'
 import { targets } from '../../harness/run/schedule/targets.ts'
 import { linksSchema } from '../../nemesis/network/links.ts'
-import { aliases } from '../../results/aliases.ts'
 
 type Schema = z.core.JSONSchema.JSONSchema
 
@@ -69,10 +68,12 @@ export const generatePlanTypes = ({ faults }: Catalog): string =>
       `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,
       formatPlan(name, faults),
     ]),
-    ...(['clock-skew', 'network-partition'] as const).flatMap((alias) => [
-      `  /** Another name for \`${aliases.faults[alias]}\`. */`,
-      `  readonly ${quote(alias)}: FaultPlans[${quote(aliases.faults[alias])}]`,
-    ]),
+    ...[...faults].flatMap(([name, { aliases = [] }]) =>
+      aliases.flatMap((alias) => [
+        `  /** Another name for \`${name}\`. */`,
+        `  readonly ${quote(alias)}: FaultPlans[${quote(name)}]`,
+      ]),
+    ),
     '}',
     '',
   ].join('\n')

@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
-import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { BackendName } from '../../../results/contracts/backends.ts'
 import { testsProgram } from '../../../results/contracts/backends.ts'
 import { type FindingPlan, listFindings, locatePlan } from '../../../results/contracts/finding.ts'
@@ -18,6 +17,7 @@ import type { UserPlugInFiles } from '../../judge/input.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { listFilesToLoad, mapFiles } from '../../run/own-files.ts'
 import { findingToRequest, listChangesSinceFinding, readFinding } from '../../run/request.ts'
+import { resolveFaultNames } from '../../run/schedule/check.ts'
 import { formatCode, isSubsetOfCode, listExternalCode, listTextOptions, privilegeWarning } from '../../run/trust.ts'
 import { planCalls, toPlannedFinding } from '../../search/guard/plan.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
@@ -111,7 +111,7 @@ const findEntrySystem = (
   const hasAll = ({ catalog }: ResolvedSystem): boolean =>
     catalog.workloads.has(workload) &&
     checkers.every((name) => catalog.checkers.has(name)) &&
-    schedule.episodes.every(({ fault }) => catalog.faults.has(resolveFaultAlias(fault, catalog.faults)))
+    resolveFaultNames(schedule, catalog.faults).every(({ fault }) => catalog.faults.has(fault))
   return named.findLast(hasAll) ?? named.at(-1)
 }
 

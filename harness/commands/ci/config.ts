@@ -6,7 +6,6 @@
 
 import { z } from 'zod'
 import { parseOption } from '../../../checkers/core/options.ts'
-import { resolveBackendAlias } from '../../../results/aliases.ts'
 import {
   type EntryName,
   MAX_SEED,
@@ -167,7 +166,7 @@ export type CiOptions = z.input<typeof config>
  * @throws UsageError for the first problem
  */
 export const readConfig = (source: string, found: unknown): CiConfig =>
-  parseSettings(source, config, renameInEntries(found), (place) => (place[0] === 'runs' ? entryFields : configFields))
+  parseSettings(source, config, found, (place) => (place[0] === 'runs' ? entryFields : configFields))
 
 /** Gives each hunt the limit of `--hunt`. @throws UsageError */
 export const withHuntLimit = (written: CiConfig, text: string | undefined): CiConfig => {
@@ -176,12 +175,6 @@ export const withHuntLimit = (written: CiConfig, text: string | undefined): CiCo
   if (error) throw new UsageError(`--hunt ${text}: ${error.issues[0]!.message}`)
   if (!written.runs.some((one) => one.hunt)) throw new UsageError('--hunt: found no entry with "hunt", expected one')
   return { ...written, runs: written.runs.map((one) => (one.hunt ? { ...one, hunt } : one)) }
-}
-
-/** Lets entries keep the former name of `backend`. */
-const renameInEntries = (found: unknown): unknown => {
-  const { runs } = Object(found)
-  return Array.isArray(runs) ? { ...Object(found), runs: runs.map(resolveBackendAlias) } : found
 }
 
 /**
@@ -195,7 +188,7 @@ export const parseSettings = <T>(
   found: unknown,
   fieldsAt: (place: readonly PropertyKey[]) => object,
 ): T => {
-  const result = schema.safeParse(resolveBackendAlias(found))
+  const result = schema.safeParse(found)
   if (result.success) return result.data
   const unknown = unknownKey(result.error.issues, [])
   if (unknown === undefined) throw new UsageError(`${source}: ${formatFirstIssue(result.error)}`)

@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod'
-import { resolveFaultAlias } from '../../../results/aliases.ts'
+import { formerFaults } from '../../../results/contracts/former-faults.ts'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/contracts/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { runAllValidations, UsageErrors } from '../../base/input-errors.ts'
@@ -26,15 +26,23 @@ export interface ScheduleContext {
   readonly timeLimitS: number
 }
 
+/** The name in the catalog of the fault that declares this alias; any other name is returned as it is. */
+export const resolveFaultAlias = (name: string, faults: ScheduleContext['faults']): string =>
+  faults.has(name) ? name : ([...faults].find(([, { aliases }]) => aliases?.includes(name))?.[0] ?? name)
+
+/** The episodes of a written or stored schedule, with the names that their faults have in the catalog. */
+export const resolveFaultNames = ({ episodes }: Schedule, faults: ScheduleContext['faults']): PlannedEpisode[] =>
+  episodes.map((one) => {
+    const name = resolveFaultAlias(one.fault, faults)
+    return { ...one, fault: faults.has(name) ? name : (formerFaults.get(name) ?? name) }
+  })
+
 /**
  * Returns the schedule with its plans parsed by their faults. @param source the schedule's origin, which begins every
  * error message @throws UsageError
  */
 export const checkSchedule = (source: string, schedule: Schedule, context: ScheduleContext): Schedule => {
-  const planned = schedule.episodes.map((one) => ({
-    ...one,
-    fault: resolveFaultAlias(one.fault, context.faults),
-  }))
+  const planned = resolveFaultNames(schedule, context.faults)
   const episodes: PlannedEpisode[] = []
   const checkEpisode = (episode: PlannedEpisode, place: number): readonly (() => unknown)[] => {
     const where = `${source}: episodes.${place}`

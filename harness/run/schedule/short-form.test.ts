@@ -71,7 +71,7 @@ test('a written plan gets the same defaults', () => {
 test.each([
   ['syscall:crash:api', ['syscall:crash:api']],
   ['version', ['version:downgrade', 'version:upgrade']],
-  ['crash-at-call:api', ['syscall:crash:api']],
+  ['clock-skew:api', ['clock-jump:api']],
   ['request:kill', ['request:kill']],
 ])('%s names the faults %j', (text, expected) => {
   const choices = parseFaults([text], faults)

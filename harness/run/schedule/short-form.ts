@@ -4,7 +4,6 @@
  * the fault's main one.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { resolveFaultAlias } from '../../../results/aliases.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -12,7 +11,7 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import type { Fault, FaultPlace } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import { checkPlan, listKindNames } from './check.ts'
+import { checkPlan, listKindNames, resolveFaultAlias } from './check.ts'
 import { listEndpoints, unknownEndpoints } from './targets.ts'
 
 type Fields = Readonly<Record<string, Json>>
@@ -31,7 +30,8 @@ export interface FaultChoice {
  */
 export const parseFaults = (texts: readonly string[], faults: Catalog['faults']): readonly FaultChoice[] =>
   texts.flatMap((text) => {
-    const [name = '', ...parts] = resolveFaultAlias(text, faults).split(':')
+    const [written = '', ...parts] = text.split(':')
+    const name = resolveFaultAlias(written, faults)
     const [kind = '', ...rest] = parts
     if (faults.has(`${name}:${kind}`)) return [{ name: `${name}:${kind}`, parts: rest }]
     const kinds = listKindNames(name, faults)

@@ -1,12 +1,11 @@
 /** Plans the run of a finding for code that may have changed since. */
 
-import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { FindingPlan } from '../../../results/contracts/finding.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { planRun } from '../../run/plan.ts'
 import type { RunRequest } from '../../run/request.ts'
-import { UnknownTarget } from '../../run/schedule/check.ts'
+import { resolveFaultNames, UnknownTarget } from '../../run/schedule/check.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import type { PlannedFinding } from './check.ts'
 
@@ -25,10 +24,7 @@ export const toPlannedFinding = (plan: FindingPlan, run: RunRecord, target: Reso
   run,
   target,
   rule: { checker: plan.violates.checker, type: plan.violates.anomaly },
-  episodes: plan.schedule.episodes.map((one) => ({
-    ...one,
-    fault: resolveFaultAlias(one.fault, target.catalog.faults),
-  })),
+  episodes: resolveFaultNames(plan.schedule, target.catalog.faults),
   cause: plan.violates.cause,
   others: plan.violates.others,
   hunted: plan.hunted,
