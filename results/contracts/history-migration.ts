@@ -1,7 +1,11 @@
 /**
- * The step of `migrations.ts` for histories. It has a file of its own, because `schism/check` bundles it for browsers.
- * A history has no header for a version: an injection without `effects` has the earlier shape.
+ * The step of `migrations.ts` for histories, in a file of its own because `schism/check` bundles it for browsers.
+ *
+ * The first release stored no `effects`: they followed from the name and the plan of a fault. A file still omits them
+ * wherever they follow in that way, because a replay must give the recorded history byte for byte. So this table never
+ * changes. The effects of a new or changed fault differ from it, and are stored.
  */
+import { isRecord } from '../../checkers/core/js-values.ts'
 import type { FaultEffects } from '../../checkers/shared/fault-effects.ts'
 import { omitUndefined } from '../defined.ts'
 
@@ -20,7 +24,7 @@ const EFFECTS_BY_NAME = new Map<string, FaultEffects>([
 ])
 
 const inferEffects = (fault: string, planned: unknown): FaultEffects => {
-  const { ms, force, request, keeps, losesUnsynced } = Object(planned)
+  const { ms, force, request, keeps, losesUnsynced } = isRecord(planned) ? planned : {}
   const mayFail = losesUnsynced ? 'possible' : undefined
   return omitUndefined({
     powerFailure: fault !== 'syscall:crash' ? undefined : keeps ? 'certain' : mayFail,
@@ -31,10 +35,23 @@ const inferEffects = (fault: string, planned: unknown): FaultEffects => {
   })
 }
 
+type Event = { readonly process: unknown; readonly f: string; readonly value?: unknown }
+
+const findInjection = ({ process, value }: Event) =>
+  process === 'nemesis' && isRecord(value) && value.phase === 'inject' ? value : undefined
+
 /** Adds its effects to the event that injects a fault, if it lacks them. Returns any other event unchanged. */
-export const upgradeEvent = <E extends { process: unknown; f: string; value?: unknown }>(event: E): E => {
-  if (event.process !== 'nemesis') return event
-  const record = Object(event.value)
-  if (record.phase !== 'inject' || 'effects' in record) return event
+export const upgradeEvent = <E extends Event>(event: E): E => {
+  const record = findInjection(event)
+  if (record === undefined || 'effects' in record) return event
   return { ...event, value: { ...record, effects: inferEffects(event.f, record.planned) } }
+}
+
+/** Omits the effects that `upgradeEvent` would add again. */
+export const toStoredEvent = <E extends Event>(event: E): E => {
+  const record = findInjection(event)
+  if (record === undefined || !isRecord(record.effects)) return event
+  const { effects: _, ...value } = record
+  const describe = (one: object): string => JSON.stringify(Object.entries(one).toSorted())
+  return describe(record.effects) === describe(inferEffects(event.f, record.planned)) ? { ...event, value } : event
 }
