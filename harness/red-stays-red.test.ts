@@ -20,6 +20,7 @@ import { planWorkload } from './judge/plan-workload.ts'
 import { judgeHistory } from './judge/record.ts'
 import { planRun } from './run/plan.ts'
 import { findingToRequest, readFinding } from './run/request.ts'
+import { findEffects } from './run/schedule/effects.ts'
 import { runInMemory } from './run/simulate.ts'
 import { hasSeededBug } from './search/minimize/finding.ts'
 import { commandIn } from './testing/command.ts'
@@ -55,10 +56,12 @@ const judgeWith = (
 ) => {
   const endS = events.at(-1)!.time! / 1e9
   const added = more.flatMap(({ fault, node, from, length }, nth) => {
-    const { harm } = catalog.faults.get(fault)!
+    const declared = catalog.faults.get(fault)!
+    const { harm } = declared
+    const effects = findEffects(declared, {})
     const targets = [run.members[node % run.members.length]!.name]
     const [start, end] = [from, Math.min(1, from + length)].map((part) => Math.floor(part * endS * 1e3) / 1e3)
-    return episode(start!, end!, { fault, episode: 1000 + nth, targets, ...(harm && { harm }) })
+    return episode(start!, end!, { fault, episode: 1000 + nth, targets, effects, ...(harm && { harm }) })
   })
   const all = [...events, ...added].map(({ index: _, ...one }) => ({ ...one, time: Math.round(one.time!) }))
   const history = History.from(all.toSorted((a, b) => a.time - b.time))

@@ -5,6 +5,7 @@
 
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { fieldsOf } from '../core/js-values.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
@@ -39,7 +40,7 @@ const countFinalReads = (history: History) => {
   const counts = { attempts: 0, answers: 0, readsKeys: false }
   let isFinal = false
   for (let position = 0; position < history.length; position++) {
-    if (process[position] === NEMESIS) isFinal ||= Object(value.at(position)).phase === 'final'
+    if (process[position] === NEMESIS) isFinal ||= fieldsOf(value.at(position)).phase === 'final'
     else if (type[position] !== INVOKE) continue
     else if (!isFinal) used.add(key[position]!)
     else {

@@ -2,22 +2,23 @@
  * The rule that a store keeps its acknowledged writes through a power failure. The workload's checker finds a loss.
  * This file says whether it could have: only a read after a power failure, and before the next write, tests the rule.
  */
+
 import type { Anomaly, Checker, Rule } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
 import { withRules } from '../core/rule.ts'
 import { makeVerdict } from '../shared/define-checker.ts'
+import { readPowerLosses } from '../shared/fault-effects.ts'
 import { type Episode, readEpisodes } from '../shared/fault-events.ts'
 import { formatTime } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 
 export const DURABILITY = 'survives-power-failure'
 
-/** Without `keeps`, a crash at a system call may not have happened. A folder that nobody uses has nothing to lose. */
-const isPowerFailure = ({ fault, installedAt, done }: Episode): boolean => {
-  const { losses, keeps } = Object(done)
-  if (installedAt === undefined) return false
-  return fault === 'lose-unsynced' ? !losses?.[0]?.isUnused : fault === 'syscall:crash' && keeps !== undefined
-}
+/** Whether the episode cut the power of a node that had data on its disk. */
+const isPowerFailure = (episode: Episode): boolean =>
+  episode.installedAt !== undefined &&
+  episode.effects.powerFailure === 'certain' &&
+  !readPowerLosses(episode)[0]?.isUnused
 
 /** The steps of a transaction, or an operation on a register as one such step. */
 const listSteps = ({ invoke: { f, key, value } }: Operation): readonly (readonly unknown[])[] =>

@@ -76,7 +76,7 @@ describe('planned faults', () => {
 })
 
 describe('in a run with a fault that harms data, an anomaly', () => {
-  const forced = { planned: { force: true } }
+  const forced = { effects: { isForced: true } } as const
   /** The reads at 1 s and at 9 s have the indexes 0 and 6. */
   const judge = (ops: readonly number[], fault: Events) => {
     const anomaly: Anomaly = { type: 'lost', summary: 'it is gone', ops }

@@ -4,9 +4,11 @@
  * An exit is *orderly* if there is no sign of a panic, an uncaught exception or a fatal signal. Many servers abort by
  * design when their disk returns an error. None reads a bad pointer by design.
  */
+
 import type { ExcuseName } from '../core/excuses.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import { isAnswered } from '../shared/answered.ts'
+import { changesClocks } from '../shared/clock-shift.ts'
 import { type Episode, formatEpisodeName, type TimedObservation } from '../shared/fault-events.ts'
 import { findTornWriteFault, isHarmfulToData } from './tolerance.ts'
 
@@ -36,9 +38,6 @@ const START_NS = 1e9
 const ABORTS: readonly unknown[] = ['SIGABRT', 134, 'SIGBUS', 135, 'SIGTRAP', 133]
 const BUGS: readonly unknown[] = ['SIGSEGV', 139, 'SIGILL', 132, 'SIGFPE', 136, 'SIGSYS', 159]
 
-/** No call of a living process fails in these faults. */
-const SILENT_FAULTS = ['disk-slow', 'lose-unsynced', 'syscall:crash']
-
 const hasEndedWith = (endings: readonly unknown[], { signal, exitCode, site }: Exit): boolean =>
   [signal, exitCode, site?.signal].some((one) => endings.includes(one))
 
@@ -54,7 +53,7 @@ const wasExposedTo = (exit: Exit, { requestedAt, endedAt = Number.POSITIVE_INFIN
 /** An injection that failed halfway records no targets, so it may have hit any node. */
 const hasHit = ({ targets }: Episode, { node }: Exit): boolean => targets.length === 0 || targets.includes(node)
 
-export const toStopCause = ({ fault }: Episode): StopCause => (fault.startsWith('clock-') ? 'clock' : 'membership')
+export const toStopCause = (episode: Episode): StopCause => (changesClocks(episode) ? 'clock' : 'membership')
 
 /** The clock and membership faults that a process has met before an exit. */
 export const listClusterFaults = (exit: Exit, episodes: readonly Episode[]): readonly Episode[] =>
@@ -68,8 +67,7 @@ const excuseByDisk = (exit: Exit, episodes: readonly Episode[]): ExitExcuse | un
   const damage = own.findLast((one) => isHarmfulToData(one) && one.requestedAt <= exit.time)
   if (damage !== undefined) return stopsAfter('exit-on-damaged-data', damage)
   if (hasEndedWith(BUGS, exit)) return undefined
-  const mayEnd = (one: Episode): boolean =>
-    wasExposedTo(exit, one) && (isOrderly(exit) || !SILENT_FAULTS.includes(one.fault))
+  const mayEnd = (one: Episode): boolean => wasExposedTo(exit, one) && (isOrderly(exit) || !one.effects.failsNoCall)
   return stopsAfter('exit-after-local-fault', own.findLast(mayEnd))
 }
 
@@ -103,7 +101,7 @@ export const findExitExcuse = (
   // The option is about power failures. After a write that failed, any server may refuse its files.
   if (
     tearing !== undefined &&
-    (options.mayRefuseTornFiles || tearing.fault === 'disk-error') &&
+    (options.mayRefuseTornFiles || tearing.effects.diskError === 'broken') &&
     isOrderly(exit) &&
     hasFailedToStart(exit, tearing.requestedAt, history)
   )

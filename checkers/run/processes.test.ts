@@ -16,7 +16,12 @@ const judge = (...parts: readonly Events[]) => crashChecker(buildRunHistory(...p
 const diskError = episode(10, 20, { harm: 'may-end-targets' })
 const partition = episode(10, 20)
 const powerFailure = episode(10, 20, { harm: 'tears-data' })
-const skew = episode(1, 2, { fault: 'clock-jump', harm: 'may-end-any-node', episode: 1 })
+const skew = episode(1, 2, {
+  fault: 'clock-jump',
+  effects: { clockShiftMs: 500 },
+  harm: 'may-end-any-node',
+  episode: 1,
+})
 const removal = episode(1, 9, { fault: 'membership:shrink', harm: 'may-end-any-node' })
 const segfault = { signal: 'SIGSEGV' }
 const panic = { hasFatalError: true } as const
@@ -131,8 +136,9 @@ test('an orderly exit after the clock fault of another node is unknown, and name
   })
 })
 
-test.each(['disk-slow', 'lose-unsynced'])('a panic is a crash after %s, which makes no call fail', (fault) => {
-  expect(judge(episode(10, 20, { fault, harm: 'tears-data' }), exit(21, { ...panic, upMs: 1500 })).valid).toBe(false)
+test('a panic is a crash after a fault that makes no call fail', () => {
+  const silent = episode(10, 20, { effects: { failsNoCall: true }, harm: 'tears-data' })
+  expect(judge(silent, exit(21, { ...panic, upMs: 1500 })).valid).toBe(false)
 })
 
 const failedJob = observationEvents(5, { kind: 'scheduled-job', node: 'mail', ended: { hasSucceeded: false, upMs: 1 } })

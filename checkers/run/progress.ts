@@ -19,6 +19,7 @@
 
 import type { Anomaly, Checker, CheckerPlugin, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { fieldsOf } from '../core/js-values.ts'
 import { withRules } from '../core/rule.ts'
 import { runRules } from '../rules/run.ts'
 import { isAnswered } from '../shared/answered.ts'
@@ -57,7 +58,7 @@ export const createProgressChecker = (options: ProgressOptions): Checker =>
  * Whether the value of a release says that the holder of a lock dies on purpose. From then on, clients must wait for
  * its lease.
  */
-export const isPlannedHolderCrash = (value: unknown): boolean => Object(value).dies === true
+export const isPlannedHolderCrash = (value: unknown): boolean => fieldsOf(value).dies === true
 
 /** An interval in which no operation was answered. */
 interface Stall {

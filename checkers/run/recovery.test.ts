@@ -50,7 +50,11 @@ describe('a system that does not answer at the end', () => {
     ['starved-host', 'the timers of the host were late', [read(1), probe(), host(0.5, 1)]],
     ['starved-host', 'the load on the host was high', [read(1), probe(), host(0, 20)]],
     ['faults-beyond-tolerance', 'data was damaged', [read(1), episode(2, 3, { harm: 'damages-data' }), probe()]],
-    ['faults-beyond-tolerance', 'a fault was forced', [read(1), episode(2, 3, { planned: { force: true } }), probe()]],
+    [
+      'faults-beyond-tolerance',
+      'a fault was forced',
+      [read(1), episode(2, 3, { effects: { isForced: true } }), probe()],
+    ],
   ])('is unknown (%s) if %s', (code, _, parts) => {
     expect(judge(...parts)).toMatchObject({ valid: 'unknown', code })
   })
@@ -70,7 +74,7 @@ describe('a system that is not ready at the end', () => {
   })
 
   test('is unknown if a replica has not answered since its disk was full, while the others serve', () => {
-    const parts = [read(1), episode(2, 3, { fault: 'disk-full' }), unready(60_000)]
+    const parts = [read(1), episode(2, 3, { fault: 'disk-full', effects: { diskError: 'full' } }), unready(60_000)]
     const othersServe = probe({ nodes: { n1: silent, n2: serving } })
     expect(judge(...parts, othersServe)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
     expect(judge(...parts, read(4), othersServe)).toMatchObject(noProgress)

@@ -20,7 +20,7 @@ import { formatTime, pluralize } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 import { excuseStoppedActions, listStoppedActions } from './stopped-actions.ts'
-import { findTornWriteFault, isForced, isHarmfulToData, makeBeyondToleranceVerdict } from './tolerance.ts'
+import { findTornWriteFault, isHarmfulToData, makeBeyondToleranceVerdict } from './tolerance.ts'
 
 type Probe = TimedObservation<'probe'>
 
@@ -186,7 +186,7 @@ const judgeFailure = (history: History, failure: string, silent: readonly string
 /** Returns an unknown verdict if even a correct system might fail to recover in this run; otherwise undefined. */
 const findExcuse = (history: History, failure: string): Verdict | undefined => {
   const episodes = readEpisodes(history)
-  const harmful = episodes.find((episode) => isHarmfulToData(episode) || isForced(episode))
+  const harmful = episodes.find((episode) => isHarmfulToData(episode) || episode.effects.isForced)
   if (harmful !== undefined) return makeBeyondToleranceVerdict(harmful, failure)
   const open = episodes.find(({ healedAt }) => healedAt === undefined)
   if (open !== undefined) return notRecovered(`the fault ${formatEpisodeName(open)} was not healed, and ${failure}`)
@@ -206,14 +206,14 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
 const excuseFullDisk = (history: History, failure: string, silent: readonly string[]): Verdict | undefined => {
   const probe = findObservations(history, 'probe').find(hasCounts)
   const doOthersServe = Object.values(probe?.nodes ?? {}).some(({ answers }) => answers > 0)
-  const fullDisks = readEpisodes(history).filter(({ fault }) => fault === 'disk-full')
+  const fullDisks = readEpisodes(history).filter(({ effects }) => effects.diskError === 'full')
   const hasStoppedAtFullDisk = (node: string): boolean => {
     const last = findLastAnswer(history, [node])
     const lastAt = last === undefined ? 0 : history.columns.time[last]!
     return fullDisks.some(({ targets, healedAt = 0 }) => targets.includes(node) && lastAt <= healedAt)
   }
   return doOthersServe && silent.every(hasStoppedAtFullDisk)
-    ? notRecovered(`a replica may need a restart after the fault disk-full, and ${failure}`)
+    ? notRecovered(`a replica may need a restart after the fault ${fullDisks[0]!.fault}, and ${failure}`)
     : undefined
 }
 

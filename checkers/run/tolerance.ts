@@ -15,12 +15,6 @@ export const findTornWriteFault = (
   )
 
 /**
- * Whether the episode was planned with `"force": true`, which lets a fault exceed what the system claims to survive.
- */
-export const isForced = ({ planned }: Pick<Episode, 'planned'>): boolean =>
-  (Object(planned) as { readonly force?: unknown }).force === true
-
-/**
  * Returns the unknown verdict for a failure after a fault that the system does not claim to survive.
  * @param failure what went wrong, as a sentence
  */
@@ -39,7 +33,7 @@ export const excuseForcedDataLoss = (check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false) return verdict
-    const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && isForced(one))
+    const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && one.effects.isForced)
     if (loss === undefined) return verdict
     const [first, ...rest] = verdict.anomalies.filter((one) => isCompletedBefore(one, loss.requestedAt, history))
     if (first !== undefined) return { ...verdict, anomalies: [first, ...rest] }

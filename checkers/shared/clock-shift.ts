@@ -1,13 +1,15 @@
 /** Measures how far clock faults have moved the clocks of a run. A system may put off its timers for that long. */
 import type { History } from '../core/history/history.ts'
-import { findObservations, readEpisodes } from './fault-events.ts'
+import { type Episode, findObservations, readEpisodes } from './fault-events.ts'
+
+export const changesClocks = ({ fault }: Episode): boolean => fault.startsWith('clock')
 
 /**
  * An upper bound of the difference between any two readings of the nodes' clocks, beyond the time that has passed, in
  * ms. It is 0 without clock faults. O(events).
  */
 export const findClockShiftMs = (history: History): number => {
-  const episodes = readEpisodes(history).filter(({ fault }) => fault.startsWith('clock'))
+  const episodes = readEpisodes(history).filter(changesClocks)
   if (episodes.length === 0) return 0
   const sampled = findObservations(history, 'clock').flatMap(({ offsets }) => Object.values(offsets ?? {}))
   // A short jump can fall between two samples.
@@ -19,5 +21,4 @@ export const findClockShiftMs = (history: History): number => {
 }
 
 /** Whether a fault has changed a clock. Timers and leases may then end early. */
-export const hasClockFault = (history: History): boolean =>
-  readEpisodes(history).some(({ fault }) => fault.startsWith('clock'))
+export const hasClockFault = (history: History): boolean => readEpisodes(history).some(changesClocks)

@@ -1,4 +1,5 @@
 /** What a fault does, in the terms that the engine, the checkers and the reports read instead of its name or plan. */
+import { fieldsOf } from '../core/js-values.ts'
 
 /** The effects of one episode. Most faults have none of them. */
 export type FaultEffects = {
@@ -25,4 +26,47 @@ export type FaultEffects = {
   readonly atRequest?: string
   /** The fault acts at one system call, which its evidence names. */
   readonly atSystemCall?: true
+}
+
+/** A change of a file that was not synced when the power failed. Its `fate` is `kept`, `torn` or `lost`. */
+export type UnsyncedChange = Readonly<Record<'action' | 'file' | 'detail' | 'fate', string>>
+
+/** What a power failure may record, in its `done` or in the `details` of its evidence. */
+export type PowerLosses = {
+  readonly losses: readonly {
+    readonly node: string
+    /** The node has never changed its data folder, so it had nothing to lose. */
+    readonly isUnused?: boolean
+    /** Known only if the plan has chosen the changes that survive. */
+    readonly changes?: readonly UnsyncedChange[]
+  }[]
+}
+
+/** What a fault at a request records in its `done`. `hit` is null if the request never came. */
+export type RequestHit = { readonly hit: { readonly from: string; readonly to: string; readonly name?: string } | null }
+
+type Records = { readonly done: unknown; readonly evidence: { readonly details?: unknown } | undefined }
+
+/** A history may come from anywhere, so these readers trust no field to have its type. */
+const readFields = <T>(value: unknown) => fieldsOf(value) as Record<keyof T, unknown>
+
+const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
+
+/** The nodes that have lost power in an episode. */
+export const readPowerLosses = ({ done, evidence }: Records): readonly Required<PowerLosses['losses'][number]>[] =>
+  toList(readFields<PowerLosses>(done).losses ?? readFields<PowerLosses>(evidence?.details).losses).map((loss) => {
+    const { node, isUnused, changes } = readFields<PowerLosses['losses'][number]>(loss)
+    return { node: String(node), isUnused: Boolean(isUnused), changes: toList(changes).map(readChange) }
+  })
+
+const readChange = (change: unknown): UnsyncedChange => {
+  const { action, file, detail, fate } = readFields<UnsyncedChange>(change)
+  return { action: String(action), file: String(file), detail: String(detail), fate: String(fate) }
+}
+
+/** The request that an episode has hit. */
+export const readRequestHit = ({ done }: Records): RequestHit['hit'] => {
+  const { hit } = readFields<RequestHit>(done)
+  const { from, to, name } = readFields<NonNullable<RequestHit['hit']>>(hit)
+  return hit ? { from: String(from), to: String(to), ...(name != null && { name: String(name) }) } : null
 }

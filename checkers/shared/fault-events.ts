@@ -7,6 +7,7 @@
 import type { History } from '../core/history/history.ts'
 import type { CrashSite } from './crash-site.ts'
 import type { Departure } from './departures.ts'
+import type { FaultEffects } from './fault-effects.ts'
 import type { ProbedAction, Settling } from './final-events.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
@@ -112,6 +113,7 @@ export type FaultRecord =
       readonly episode: number
       readonly planned: Json
       readonly harm?: FaultHarm
+      readonly effects?: FaultEffects
     }
   /**
    * An `ok` event if the fault took effect, otherwise `fail`. `done` holds the actual parameters, with roles resolved
@@ -303,6 +305,7 @@ export interface Episode {
   /** When the attempt to heal the fault ended, whether or not it succeeded. */
   readonly endedAt: number | undefined
   readonly harm: FaultHarm | undefined
+  readonly effects: FaultEffects
   readonly targets: readonly string[]
   readonly done: Json
   readonly installMs: number | undefined
@@ -330,6 +333,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
         healedAt: undefined,
         endedAt: undefined,
         harm: record.harm,
+        effects: record.effects ?? {},
         targets: [],
         done: null,
         installMs: undefined,

@@ -1,6 +1,8 @@
 /** Builds the histories of whole runs, with phases, faults and observations. Times are in seconds. */
+
 import { type EventInput, History } from '../core/history/history.ts'
-import type { Evidence, FaultHarm, Json, Observation } from '../shared/fault-events.ts'
+import type { FaultEffects } from '../shared/fault-effects.ts'
+import type { Evidence, FaultHarm, Observation } from '../shared/fault-events.ts'
 
 export type Events = readonly EventInput[]
 
@@ -35,13 +37,13 @@ export interface EpisodeSettings {
   readonly episode?: number
   readonly targets?: readonly string[]
   readonly harm?: FaultHarm
-  readonly planned?: Json
+  readonly effects?: FaultEffects
   readonly evidence?: Evidence
   readonly isHealed?: boolean
 }
 
 export const episode = (from: number, to: number, settings: EpisodeSettings = {}): Events => {
-  const { episode = 0, targets = ['n1'], harm, planned = {}, isHealed = true } = settings
+  const { episode = 0, targets = ['n1'], harm, effects = {}, isHealed = true } = settings
   const { evidence = { held: true, summary: 'in place' } } = settings
   const event = (at: number, type: EventInput['type'], value: object): EventInput => ({
     time: at * 1e9,
@@ -51,7 +53,7 @@ export const episode = (from: number, to: number, settings: EpisodeSettings = {}
     value: { episode, ...value },
   })
   return [
-    event(from, 'invoke', { phase: 'inject', planned, harm }),
+    event(from, 'invoke', { phase: 'inject', planned: {}, harm, effects }),
     event(from, evidence.held ? 'ok' : 'fail', { phase: 'injected', targets, evidence }),
     event(to, 'invoke', { phase: 'heal' }),
     event(to, isHealed ? 'ok' : 'fail', { phase: 'healed', evidence: { held: isHealed } }),

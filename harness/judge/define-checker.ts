@@ -2,7 +2,7 @@
  * User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running.
  */
 
-import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
+import type { Anomaly, CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
 import { MATCH_ANY_ANOMALY, type Rule, withRules } from '../../checkers/core/rule.ts'
 import { successfulOperations } from '../../checkers/rules/situations.ts'
@@ -76,7 +76,9 @@ const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the che
 /** Validates a verdict at run time, because users' files are loaded without a type check. */
 const findProblem = (verdict: Verdict | undefined): string | undefined => {
   if (verdict?.valid === true)
-    return Object(verdict).anomalies?.length > 0 ? 'returned valid: true with anomalies' : undefined
+    return (verdict as { anomalies?: readonly Anomaly[] }).anomalies?.length
+      ? 'returned valid: true with anomalies'
+      : undefined
   if (verdict?.valid === 'unknown')
     return typeof verdict.reason === 'string' ? undefined : 'returned unknown without a reason'
   if (verdict?.valid !== false)

@@ -27,7 +27,7 @@ const actsAlone = (episode: Episode, all: readonly Episode[]): boolean =>
   all.every(
     (other) =>
       other === episode ||
-      (other === all[0] && other.fault === 'slow') ||
+      (other === all[0] && other.effects.slows === 'links') ||
       other.requestedAt >= episode.healedAt! - HANDOVER_NS ||
       (other.healedAt ?? Infinity) <= episode.requestedAt,
   )

@@ -1,5 +1,7 @@
 /** Infers the model of a history from another tool, by its operations and their values. */
+
 import { type History, NEMESIS } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { UsageError } from '../base/errors.ts'
 import type { CheckerChoice } from './input.ts'
 import {
@@ -54,7 +56,7 @@ const signatures: readonly Signature[] = [
   {
     name: 'file-contents',
     fs: ['read', 'write', 'append'],
-    fits: (history) => everyArgumentMatches(history, ['write', 'append'], (value) => 'record' in Object(value)),
+    fits: (history) => everyArgumentMatches(history, ['write', 'append'], (value) => 'record' in fieldsOf(value)),
   },
   {
     name: 'dirty-read',
@@ -151,7 +153,7 @@ const signatures: readonly Signature[] = [
     name: 'etcd-report',
     fs: ETCD_FS,
     fits: (history) =>
-      everyArgumentMatches(history, ETCD_FS, (value) => 'Type' in Object(value) || 'Request' in Object(value)),
+      everyArgumentMatches(history, ETCD_FS, (value) => 'Type' in fieldsOf(value) || 'Request' in fieldsOf(value)),
   },
 ]
 

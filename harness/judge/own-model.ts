@@ -159,7 +159,7 @@ class Stepper {
     given: unknown,
     private readonly options: AdaptOptions,
   ) {
-    const model = Object(given) as Model
+    const model = (given ?? {}) as Model
     if (typeof model.step !== 'function' || !('init' in model))
       throw this.refuse('expected { init, step }: an initial state and a step function')
     const unknown = Object.keys(model).find((name) => !MEMBERS.includes(name))

@@ -6,6 +6,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { Reason } from '../../results/contracts/outcome.ts'
 import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { makeUnjudgedVerdict } from '../../results/contracts/unjudged.ts'
@@ -192,7 +193,7 @@ export default async (task: JudgeTask): Promise<JudgeAnswer> => {
   } catch (error) {
     if (error instanceof OptionError) return { wrongOption: error.message }
     // Errors of the file system, such as a missing file, mean that the input cannot be read.
-    const found = classifyError(error, 'syscall' in Object(error) ? 'usage' : 'bug')
+    const found = classifyError(error, 'syscall' in fieldsOf(error) ? 'usage' : 'bug')
     if (found.code === 'bug') throw error
     const reason: Reason = found.code === 'usage' ? { ...found, code: 'malformed-input' } : found
     return { verdict: makeUnjudgedVerdict(task.input.path, reason) }

@@ -8,6 +8,8 @@ import type { Random } from './random.ts'
 import type { FaultPoint, RecordedRun } from './recording.ts'
 import type { Topology } from './topology.ts'
 
+export type { FaultEffects, PowerLosses, RequestHit } from '../../checkers/shared/fault-effects.ts'
+
 /** The actual effect of an injection. */
 export interface Injection<D extends Json = Json> {
   readonly targets: readonly string[]

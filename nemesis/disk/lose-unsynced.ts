@@ -7,7 +7,7 @@
  * kept or lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
 import { z } from 'zod'
-import { planTargets, targets } from '../../harness/index.ts'
+import { type PowerLosses, planTargets, targets } from '../../harness/index.ts'
 import { listUnsyncedCrashPoints } from '../shared/crash-points.ts'
 import { crashState, describeLoss, rejectUnknownNodes } from '../shared/crash-states.ts'
 import { checkDisksHealed } from '../shared/disks.ts'
@@ -36,7 +36,7 @@ export default defineNodeFault({
   async inject(cluster, nodes, { keeps }) {
     await cluster.processes.kill(nodes)
     const losses = await cluster.disks.loseUnsynced(nodes, keeps)
-    return { losses: losses.map((loss) => ({ ...loss })) }
+    return { losses: losses.map((loss) => ({ ...loss })) } satisfies PowerLosses
   },
   async observe(cluster, injection) {
     const {

@@ -5,7 +5,7 @@
  * wherever they follow in that way, because a replay must give the recorded history byte for byte. So this table never
  * changes. The effects of a new or changed fault differ from it, and are stored.
  */
-import { isRecord } from '../../checkers/core/js-values.ts'
+import { fieldsOf, isRecord } from '../../checkers/core/js-values.ts'
 import type { FaultEffects } from '../../checkers/shared/fault-effects.ts'
 import { omitUndefined } from '../defined.ts'
 
@@ -24,7 +24,7 @@ const EFFECTS_BY_NAME = new Map<string, FaultEffects>([
 ])
 
 const inferEffects = (fault: string, planned: unknown): FaultEffects => {
-  const { ms, force, request, keeps, losesUnsynced } = isRecord(planned) ? planned : {}
+  const { ms, force, request, keeps, losesUnsynced } = fieldsOf(planned)
   const mayFail = losesUnsynced ? 'possible' : undefined
   return omitUndefined({
     powerFailure: fault !== 'syscall:crash' ? undefined : keeps ? 'certain' : mayFail,

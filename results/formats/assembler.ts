@@ -8,9 +8,11 @@
  * client event has such a pair ([key [from to]] for a compare-and-set) and at least one of them cannot be a plain
  * value: an invocation [key nil], a compare-and-set, or an insert into one of two tables.
  */
+
 import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
 import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
+import { upgradeEvent } from '../contracts/history-migration.ts'
 import { type EventSink, excerpt, type RawEvent, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, splitKeyValue } from './jepsen.ts'
@@ -181,7 +183,7 @@ export class HistoryAssembler implements EventSink {
 
   private append(event: EventInput, line: number): void {
     try {
-      this.builder.add(event)
+      this.builder.add(upgradeEvent(event))
     } catch (error) {
       if (error instanceof HistoryError)
         throw new FormatError(

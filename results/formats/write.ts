@@ -3,8 +3,10 @@
  * same history, with two exceptions (see `docs/reference/history-format.md`): nemesis events lose their key in EDN, and
  * the reader needs the option `independent` if the values alone do not reveal the keys.
  */
+
 import { type History, type HistoryEvent, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
+import { toStoredEvent } from '../contracts/history-migration.ts'
 import { FormatError } from './format-error.ts'
 
 /** Writers by format name. Each yields the text of a history in chunks. */
@@ -30,7 +32,7 @@ const writeEdn = (history: History): Iterable<string> => {
 function* toChunks(history: History, lineOf: (event: HistoryEvent) => string): Generator<string, void, undefined> {
   let text = ''
   for (const event of history) {
-    text += lineOf(event)
+    text += lineOf(toStoredEvent(event))
     if (text.length < CHUNK_LENGTH) continue
     yield text
     text = ''

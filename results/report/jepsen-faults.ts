@@ -5,7 +5,9 @@
  * Jepsen records each operation of its nemesis twice, when it begins and when it ends. The names say which operation
  * ends which fault: `stop-partition` ends `start-partition`, `resume` ends `pause`, and `start` ends `kill`.
  */
+
 import type { History, HistoryEvent } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { Episode, Json } from '../../checkers/shared/fault-events.ts'
 import { formatValue } from './text.ts'
 
@@ -37,7 +39,7 @@ const isEndOf = (f: string, fault: string): boolean => {
 }
 
 /** schism's own records have a phase and an episode. */
-const isOwnRecord = ({ value }: HistoryEvent): boolean => 'phase' in Object(value) && 'episode' in Object(value)
+const isOwnRecord = ({ value }: HistoryEvent): boolean => 'phase' in fieldsOf(value) && 'episode' in fieldsOf(value)
 
 const listOperations = (history: History): readonly NemesisOperation[] => {
   const operations: NemesisOperation[] = []
@@ -100,6 +102,7 @@ const toEpisode = (operation: NemesisOperation, episode: number): JepsenEpisode 
     healedAt: undefined,
     endedAt: undefined,
     harm: undefined,
+    effects: {},
     targets: findTargets(completion.value),
     done: null,
     installMs: isInstalled ? (completion.time - invoke.time) / 1e6 : undefined,

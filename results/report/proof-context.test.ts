@@ -84,7 +84,7 @@ test('every report names the request that the last fault has hit, even if that f
   const evidence = { held: true, summary: 'lost the request "COMMIT"' }
   const lost = fault(2, 4, 0, 'request:lose').map((event) => ({
     ...event,
-    value: { ...(event.value as object), planned: { request: 'COMMIT' }, evidence },
+    value: { ...(event.value as object), effects: { atRequest: 'COMMIT' }, evidence },
   }))
   for (const text of told(historyOf(...lost, ...operation(11.7, 11.71, 'read', []))))
     expect(text).toContain('ended at 4.0 s (lost the request "COMMIT")')

@@ -4,6 +4,7 @@
  */
 
 import type { History, Operation } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { INVARIANT_PREFIX } from '../contracts/outcome.ts'
 import type { FoundAnomaly } from '../contracts/run.ts'
 import { lowerBound } from './numbers.ts'
@@ -191,7 +192,7 @@ export const actionView = (history: History, operation: Operation, width: number
   if (READ.test(invoke.f) && hasNullResult(operation)) return operationView(history, operation, width)
   const result = outcome === 'ok' ? completion!.value : null
   // The answer to a step of a visit also lists the steps that it has used.
-  const { $uses, ...answer } = Object(result)
+  const { $uses, ...answer } = fieldsOf(result)
   const parts = [invoke.value, $uses ? answer : result].filter((part) => part != null)
   const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
   return { ...operationView(history, operation, width), value }

@@ -2,13 +2,14 @@
  * Reads cluster events from a history's nemesis entries: faults, leader changes and phases. A history may come from
  * another tool, so fields of the wrong type count as absent.
  */
+
 import type { History } from '../../checkers/core/history/history.ts'
+import { readPowerLosses, readRequestHit } from '../../checkers/shared/fault-effects.ts'
 import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
 import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import type { ClusterNumbers } from '../archive/verdict.ts'
 import { omitUndefined } from '../defined.ts'
 import { readJepsenEpisodes } from './jepsen-faults.ts'
-import { readPowerLosses } from './power-losses.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */
@@ -118,8 +119,9 @@ const faultName = (fault: string, episode: number): string => `${printableLine(f
 const faultView = (episode: Episode, endNs: number) => {
   const nodes = Array.isArray(episode.targets) ? episode.targets.map((t) => printableLine(String(t))) : []
   const { installedAt, installMs, error } = episode
-  const { hit, call } = Object(episode.done)
-  const { request } = Object(episode.planned)
+  const { atRequest, atSystemCall } = episode.effects
+  const hit = readRequestHit(episode)
+  const hasPlace = hit !== null || (atSystemCall === true && episode.done != null)
   const hasEffect = installedAt !== undefined && episode.evidence?.held !== false
   return {
     episode: episode.episode,
@@ -128,18 +130,18 @@ const faultView = (episode: Episode, endNs: number) => {
     /** The nodes as text. */
     targets: nodes.join(', ') || 'no node',
     /** The fault as planned, before roles were resolved to nodes: `isolate primary`. */
-    planned: describePlan(hit?.name ?? (request ? String(request) : episode.planned)),
+    planned: describePlan(hit?.name ?? atRequest ?? episode.planned),
     /** Whether it acts at one request or system call. Only its evidence names that. */
-    isAtOnePlace: (hit ?? request ?? call) !== undefined,
+    isAtOnePlace: hasPlace || atRequest !== undefined,
     /** Whether it may leave files half written. */
     tearsData: episode.harm === 'tears-data',
     /** The ends of the request that it has hit. */
-    link: hit ? { from: String(hit.from), to: String(hit.to) } : undefined,
+    link: hit ? { from: hit.from, to: hit.to } : undefined,
     losses: readPowerLosses(episode),
     /** False if it was not installed, or if its evidence shows that it did nothing. */
     hasEffect,
     /** A fault at one place waits for that place. */
-    actedNs: hasEffect && (hit ?? call) !== undefined ? installedAt : episode.requestedAt,
+    actedNs: hasEffect && hasPlace ? installedAt : episode.requestedAt,
     installed: installedAt !== undefined,
     /** Whether evidence shows that the fault took effect. */
     shown: installedAt !== undefined && episode.evidence?.held === true,

@@ -2,7 +2,9 @@
  * Finds the statements that clients sent for the operations of a proof, and the definitions of the tables that they
  * mention. A history may come from anywhere, so fields of the wrong type count as absent.
  */
+
 import type { History } from '../../checkers/core/history/history.ts'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { pluralize, printableLine } from './text.ts'
 
@@ -25,7 +27,7 @@ export const listSentStatements = (
   })
   const words = new Set(groups.flatMap(({ texts }) => texts.flatMap((text) => text.split(/\W+/))))
   const definitions = findObservations(history, 'setup')
-    .flatMap((one) => Object.entries(Object(one.definitions)))
+    .flatMap((one) => Object.entries(fieldsOf(one.definitions)))
     .flatMap(([name, text]) => (words.has(name) ? [printableLine(String(text), 2 * LINE_MAX)] : []))
   if (definitions.length === 0) return groups
   return [...groups, { heading: 'the run began with', texts: definitions }]

@@ -10,8 +10,10 @@
  *   restarts, and ends with the first fault that may remove data from the node. Reads do not count, because a read may
  *   show an update that is not on the disk yet.
  */
+
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { isHarmfulToData } from '../../run/tolerance.ts'
+import { changesClocks } from '../../shared/clock-shift.ts'
 import { readEpisodes } from '../../shared/fault-events.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import { type CrdtDefinition, type CrdtUpdate, compareTimestamps } from './crdts.ts'
@@ -115,7 +117,7 @@ const findNodeReversals = (replicas: ReplicaHistory, meter: ResourceMeter): read
 export const findDataLossTimes = (history: History): ((node: string) => number) => {
   const losses = readEpisodes(history).flatMap((episode) => {
     // A change of members may bring any node back with an empty disk. A wrong clock only ends it.
-    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-')) return [{ ...episode, targets: [] }]
+    if (episode.harm === 'may-end-any-node' && !changesClocks(episode)) return [{ ...episode, targets: [] }]
     return isHarmfulToData(episode) ? [episode] : []
   })
   // An injection that is still running or failed halfway records no targets, so it may have hit any node.

@@ -2,6 +2,7 @@
  * Injects and heals episodes, and verifies both. Records each step with its evidence in the history and in the executed
  * schedule.
  */
+
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../../results/defined.ts'
@@ -12,6 +13,7 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { Fault, Injection } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import { containsPlaceholder, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
+import { findEffects } from './effects.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
 
@@ -121,6 +123,7 @@ export class EpisodeRunner {
       episode: number,
       planned: plan,
       ...omitUndefined({ harm: fault.harm }),
+      effects: findEffects(fault, plan),
     })
     const startedAt = clock.now()
     this.active.add(number)

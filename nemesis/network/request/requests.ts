@@ -15,6 +15,7 @@ import {
   type Member,
   type Random,
   type RecordedRun,
+  type RequestHit,
   type RequestTrap,
   type SentRequest,
   type Topology,
@@ -83,7 +84,7 @@ export const trapRequest = async (
   const ends = [hit?.from, hit?.to]
   return {
     targets: members.flatMap(({ name }) => (ends.includes(name) ? name : [])),
-    done: { hit, ...(wanted > 1 && { times }) },
+    done: { hit, ...(wanted > 1 && { times }) } satisfies RequestHit,
   }
 }
 

@@ -3,7 +3,13 @@
  * fault hits it between two steps that belong together: two writes, a write and its sync, or a sync and the reply.
  */
 import { z } from 'zod'
-import { type ClusterWith, type Evidence, planTargets, type RecordedRun } from '../../../harness/index.ts'
+import {
+  type ClusterWith,
+  type Evidence,
+  type PowerLosses,
+  planTargets,
+  type RecordedRun,
+} from '../../../harness/index.ts'
 import { listSyncCrashPoints } from '../../shared/crash-points.ts'
 import { crashState, describeLoss, rejectUnknownNodes } from '../../shared/crash-states.ts'
 import { checkProcessesRunning, defineNodeFault, startNodes } from '../../shared/nodes.ts'
@@ -51,7 +57,7 @@ const describePowerFailure = async (
   const losses = hit.map(({ node, changes }) => describeLoss(node, changes))
   const details = {
     losses: hit.map(({ node, changes = [] }) => ({ node, changes: changes.map((one) => ({ ...one })) })),
-  }
+  } satisfies PowerLosses
   return { held: true, summary: [`the power failed ${when}`, ...losses].join('; '), details }
 }
 

@@ -3,9 +3,9 @@
  * one up to the fault, so whatever only one of them has after that moment is an effect of the fault.
  */
 
+import type { UnsyncedChange } from '../../../checkers/shared/fault-effects.ts'
 import { tally } from '../../tally.ts'
 import { isClient } from '../message-lines.ts'
-import type { SettledChangeView } from '../power-losses.ts'
 import type { FaultView } from '../run-events.ts'
 import { isHitByFault, isRequest, isSessionSetUp, OUTSIDE, type Step, toStepPattern } from './steps.ts'
 
@@ -141,7 +141,7 @@ const listChangeKeys = ({ text }: Step, lastNames: ReadonlyMap<string, string>):
 
 /** Sets `loss` of the disk calls that a power failure has undone. Its changes are the newest of their node. */
 export const markLostWrites = ({ losses, actedNs }: FaultView, steps: readonly Step[]): void => {
-  const toChangeKey = ({ action, file, detail }: SettledChangeView): string =>
+  const toChangeKey = ({ action, file, detail }: UnsyncedChange): string =>
     action === 'write' ? `write ${file} ${detail}` : `${action} ${file}`
   for (const { node, changes } of losses) {
     const left = [...changes]

@@ -41,7 +41,12 @@ const toFaultEvents = (episode: number, atS: number, hit: object | null): readon
   const evidence = { held: hit !== null, summary: hit ? 'lost the answer to "POST /charges"' : 'no such request came' }
   const event = { process: 'nemesis', f: 'request:lose-answer', time: atS * 1e9 } as const
   return [
-    { ...event, type: 'invoke', time: 1e9, value: { phase: 'inject', episode, planned: { request: 'POST' } } },
+    {
+      ...event,
+      type: 'invoke',
+      time: 1e9,
+      value: { phase: 'inject', episode, planned: { request: 'POST' }, effects: { atRequest: 'POST' } },
+    },
     { ...event, type: hit ? 'ok' : 'fail', value: { phase: 'injected', episode, done: { hit }, evidence } },
   ]
 }

@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest'
+import { withDurabilityRule } from '../../../checkers/run/durability.ts'
+import { findClockShiftMs } from '../../../checkers/shared/clock-shift.ts'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { buildRunHistory, episode, read } from '../../../checkers/testing/run-histories.ts'
+import { upgradeEvent } from '../../../results/contracts/history-migration.ts'
+import { loadPlugIns } from '../../base/catalog.ts'
+import { random } from '../../base/random.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import type { Topology } from '../../plugin/topology.ts'
+import { findEffects } from './effects.ts'
+
+const faults = await loadPlugIns('faults')
+
+const topology = {
+  members: ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true })),
+  hasPrimaries: true,
+  hasMembership: true,
+} as unknown as Topology
+
+/** Fields that no drawn plan has. Each fault gets those that its schema accepts. */
+const RARE_FIELDS = [{}, { force: true }, { request: 'POST /charges' }, { losesUnsynced: true, keeps: {} }]
+
+// A failure is no bug: such histories then store `effects`, and a replay of an earlier one is no longer identical.
+test.each([...faults])('the effects of %s are those that a stored history implies', (f, fault) => {
+  const plans = [0, 1, 2, 3]
+    .map((nth) => fault.plan(topology, random(nth), nth) as object)
+    .flatMap((plan) => RARE_FIELDS.map((fields) => ({ ...plan, ...fields }) as Json))
+    .filter((plan) => fault.schema.safeParse(plan).success)
+  expect(plans).not.toEqual([])
+  for (const planned of plans) {
+    const { value } = upgradeEvent({ process: 'nemesis', f, value: { phase: 'inject', planned } })
+    expect(value).toStrictEqual({ phase: 'inject', planned, effects: findEffects(fault, planned) })
+  }
+})
+
+const runWith = (effects: Fault['effects'], plan: Json) => {
+  const write = read(1).map((event) => ({ ...event, f: 'write', value: 1 }))
+  const own = episode(2, 3, { fault: 'brownout', effects: findEffects({ effects } as Fault, plan) })
+  return buildRunHistory(write, own, read(4))
+}
+
+test.each([
+  [{ powerFailure: 'certain' }, 1],
+  [{ powerFailure: 'possible' }, 0],
+  [{}, 0],
+] as const)('after a fault of a user with the effects %j, %i reads test durability', (effects, reads) => {
+  const { rules } = withDurabilityRule(() => ({ valid: true }), { isMain: true, mayRefuseTornFiles: false })
+  expect(rules![0]!.situation.count(runWith(effects, {}))).toBe(reads)
+})
+
+test('a fault of a user shifts the clocks by what it declares for its plan', () => {
+  const effects = { clockShiftMs: (plan: Json) => -1000 * (plan as { behindS: number }).behindS }
+  expect(findClockShiftMs(runWith(effects, { behindS: 3 }))).toBe(3000)
+})
