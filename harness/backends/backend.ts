@@ -11,6 +11,7 @@ import type { HelperProcess } from '../base/platform.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
+import type { BackendNeeds } from '../plugin/test.ts'
 import type {
   CleanReport,
   ClusterRequest,
@@ -27,7 +28,7 @@ import type { ProgramRun } from './shared/maelstrom/processes.ts'
  * Tells another process how to load a system. Without `data`, the system is the default export of `file`. With `data`,
  * that export is a function, which is called with `data` and the catalog.
  */
-export interface SystemSource {
+export interface SystemSource extends BackendNeeds {
   readonly file: string
   readonly data?: object
   /** The name of the client protocol that the catalog must include. */
@@ -36,7 +37,6 @@ export interface SystemSource {
   readonly test?: string
   /** The hosts that this test answers for. */
   readonly outsideHosts?: readonly string[]
-  readonly isVisit?: boolean
   /** What follows the protocol's name in `--client`, such as the command of `stdio`. */
   readonly command?: string
 }

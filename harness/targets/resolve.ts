@@ -163,8 +163,8 @@ const findTestSystem = async (
   return {
     ...found,
     catalog: withTimeForJobs(found.catalog, test, found.jobPeriodMs),
-    source: { ...found.source, test: resolve(file), outsideHosts: test.outsideHosts, isVisit: test.isVisit === true },
-    defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...(test.isVisit && { faults: [] }), ...own }),
+    source: { ...found.source, test: resolve(file), outsideHosts: test.outsideHosts, ...test.needs },
+    defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...test.defaults, ...own }),
     parameters: (asked) => ({ ...found.parameters!(asked), ...own }),
   }
 }

@@ -38,7 +38,7 @@ export const dockerBackend: Backend = {
   listAbilities: () => ABILITIES,
   refuse: (demand) => {
     const { source } = demand.target
-    if (source?.isVisit) return 'cannot repeat a visit from a snapshot'
+    if (source?.repeats) return `cannot repeat ${source.repeats} from a snapshot`
     if (source?.outsideHosts?.length) return 'cannot answer for outside hosts'
     return source ? whyFaultsUnsupported(demand, ABILITIES, 'log lines') : describeUnsupportedTarget(demand.target)
   },

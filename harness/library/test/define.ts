@@ -165,7 +165,12 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
-    ...(test.visit && { isVisit: true }),
+    // The steps of a visit may race for files, also for those of a node behind a proxy.
+    ...(test.visit && {
+      isVisit: true,
+      defaults: { faults: [] },
+      needs: { repeats: 'a visit', recordsFileChanges: true },
+    }),
     outsideHosts: Object.keys(test.outside ?? {}),
     hasOwnSettleTime: settle !== undefined,
     plan: ({ random, options, servers = [] }) =>

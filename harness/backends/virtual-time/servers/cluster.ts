@@ -44,7 +44,7 @@ export interface ClusterPlan {
   readonly seed: number
   /** Undefined unless a test file describes the system. */
   readonly outsideHosts?: readonly string[] | undefined
-  readonly isVisit?: boolean | undefined
+  readonly recordsFileChanges?: boolean | undefined
 }
 
 /** How long a system may take to report its clock. */
@@ -64,18 +64,18 @@ class ServerCluster {
   private readonly processes: Processes
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
-  /** The nodes whose files the steps of a visit may race for. The one behind a proxy is among them. */
-  private readonly visited: readonly string[]
+  /** The nodes whose recording gets each change of a file. */
+  private readonly watched: readonly string[]
   private hasStarted = false
   private readonly assertions = new AssertionLog()
 
   constructor(
     private readonly world: World,
     private readonly request: ClusterRequest,
-    { jails, ownNodes, program, seed, isVisit }: ClusterPlan,
+    { jails, ownNodes, program, seed, recordsFileChanges }: ClusterPlan,
   ) {
     const members = request.system.members(request.nodes)
-    this.visited = isVisit ? members.map(({ name }) => name) : []
+    this.watched = recordsFileChanges ? members.map(({ name }) => name) : []
     this.clientPath = program.sandbox?.env.PATH
     this.all = jails.map(
       (plan) =>
@@ -228,7 +228,7 @@ class ServerCluster {
     if (!isStart) return
     // A power failure must not lose the files that were written during the setup.
     this.faults.disks?.writeBack(nodes.map(({ name }) => name))
-    this.faults.disks?.startRecording(this.visited)
+    this.faults.disks?.startRecording(this.watched)
   }
 
   private describeProcesses(): Processes {

@@ -53,7 +53,7 @@ export const serverEnvironment = async (
     const program = await bundleSystem(main, source, request)
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? []) drivers.add(await installNpmPackages(packages, request))
-    const { outsideHosts, isVisit } = source
+    const { outsideHosts, recordsFileChanges } = source
     const jails = (await planJails(request)).map((jail) => (outsideHosts?.length ? trustOutsideHosts(jail) : jail))
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
     const mounts = jails.flatMap(({ spec: { settings } }) =>
@@ -69,7 +69,7 @@ export const serverEnvironment = async (
       ),
       ownNodes,
       outsideHosts,
-      isVisit,
+      recordsFileChanges,
     }
   }
   return {
