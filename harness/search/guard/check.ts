@@ -17,13 +17,14 @@ import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { isReplicated, Knowledge } from '../hunt/knowledge.ts'
+import { Knowledge } from '../hunt/knowledge.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { createChooser } from '../hunt/strategies.ts'
 import { countPlaces, describeOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
 import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import type { Task } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import { ORDER } from '../sweep/orders.ts'
@@ -91,7 +92,8 @@ export const describeViolation = (result: RunResult): string => {
 const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
   const { calls } = run.schedule
   if (!backends[run.backend].recordsEvents) return `no search can end in ${backends[run.backend].label}`
-  if (isReplicated(toHunt(run), target.system)) return 'no search of the elections of replicas can end'
+  const { whyNoSweep } = choosePolicy(run, target.catalog)
+  if (whyNoSweep) return whyNoSweep
   if (calls === undefined || calls.length > MAX_CALLS) return `it is not minimized to ${MAX_CALLS} calls`
   return isRigid(run, target.catalog) ? 'its calls cannot be varied' : undefined
 }
@@ -171,7 +173,7 @@ class FindingSearch {
     this.options.printLine(`the exact plan does not show ${finding.rule.type}; looking for other ways`)
     if (this.exact.verdict.outcome === 'valid') this.search.count({ run: plan }, this.exact)
     this.faultedRuns += Number(this.exact.verdict.outcome === 'valid' && plan.faults.length > 0)
-    if (catalog.workloads.get(plan.workload)!.isVisit) await this.requireWorkingVisit()
+    if (choosePolicy(plan, catalog).needsWorkingCalls) await this.requireWorkingCalls()
     const isProvable = this.doubt === undefined
     // Luck decides a race inside one process, so other seeds belong to its search.
     const needsVariants = !isProvable || isRace(finding.episodes, plan)
@@ -185,8 +187,8 @@ class FindingSearch {
     return this.found ? this.reportViolation(this.found) : this.reportAbsence()
   }
 
-  /** A read whose route has moved would hide the bug. The whole visit without faults shows such a read. */
-  private async requireWorkingVisit(): Promise<void> {
+  /** Executes the whole workload without faults, which shows a call that fails or a read that sees nothing. */
+  private async requireWorkingCalls(): Promise<void> {
     const [whole] = await this.executeAll([{ ...this.plan, faults: [], schedule: { start: 'idle', episodes: [] } }])
     this.reasons.push(...(whole?.verdict.reasons ?? []))
     const last = this.plan.schedule.calls?.at(-1)?.f

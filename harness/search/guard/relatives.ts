@@ -18,8 +18,8 @@ import { LAST_TARGETS } from '../../run/schedule/aim.ts'
 import { retarget } from '../../run/schedule/targets.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { canInject, findPlannableFaults, type Hunt, possibleFaults } from '../hunt/draw.ts'
-import { isReplicated } from '../hunt/knowledge.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import { addLoad } from './variants.ts'
 
 /** So many plans of a fault are drawn to find its hardest ones. */
@@ -136,7 +136,7 @@ export const listRelatives = (run: RunRecord, hunt: Hunt, catalog: Catalog): rea
   )
   const ofDate = dependsOnTimeOfDay(run) ? replace('clock', { plan: null }, timed) : []
   const mayFailOver =
-    episodes.length > 0 && isReplicated(hunt, system) && faults.has('pause') && faults.has('partition')
+    episodes.length > 0 && choosePolicy(hunt, catalog).seeksFailovers && faults.has('pause') && faults.has('partition')
   const ofReplicas = mayFailOver ? listSleepingLeaders(run, faults.has('slow'), catalog) : []
   return [...ofReplicas, ...ofFaults, ...ofDate]
     .filter((one) => hasValidSchedule(one, catalog))

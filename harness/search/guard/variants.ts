@@ -8,6 +8,7 @@ import type { RecordedOperation } from '../../plugin/recording.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import { findSetupCalls, roundToTenthMs } from '../minimize/reductions.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import type { CallSet } from '../sweep/call-sets.ts'
 import { isOrigin } from '../sweep/relations.ts'
 
@@ -57,7 +58,7 @@ export const isRigid = (run: RunRecord, { workloads }: Catalog): boolean =>
  */
 export function* generateVariants(run: RunRecord, catalog: Catalog): Generator<RunRecord, never> {
   const isFixed =
-    !backends[run.backend].isDeterministic || isRigid(run, catalog) || catalog.workloads.get(run.workload)!.isVisit
+    !backends[run.backend].isDeterministic || isRigid(run, catalog) || choosePolicy(run, catalog).variesOnlySeed
   const changed = run.schedule.calls ? [addLoad(run), stretch(run, 2), addLoad(stretch(run, 3)), stretch(run, 4)] : []
   const possible = changed.filter((one) => !isFixed && hasValidSchedule(one, catalog))
   for (let nth = 0; ; nth++)
@@ -70,10 +71,8 @@ export function* generateVariants(run: RunRecord, catalog: Catalog): Generator<R
 /** A check executes this many variants even if fewer would be evidence, because a change can make a bug rarer. */
 export const countLeastVariants = (run: RunRecord, catalog: Catalog): number => {
   const { seeds, runsProcesses } = backends[run.backend]
-  // Each seed of a visit needs its own references.
-  if (catalog.workloads.get(run.workload)!.isVisit) return 1
   const affordable = runsProcesses ? Math.max(MIN_VARIANTS, Math.floor(MAX_LENGTH_S / run.timeLimitS)) : Infinity
-  return Math.min(seeds.finding - 1, affordable)
+  return choosePolicy(run, catalog).leastVariants ?? Math.min(seeds.finding - 1, affordable)
 }
 
 /** Whether the calls of several clients show the bug without any fault. */

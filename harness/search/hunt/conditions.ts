@@ -1,5 +1,4 @@
 /** The conditions under which a short run can take place. None of them stops a node. */
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { random } from '../../base/random.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
@@ -18,33 +17,29 @@ const withFault = ({ timeLimitS, schedule }: RunRecord, knowledge: Knowledge, fa
 const keepMembers = ({ members }: RunRecord, test: (node: string) => boolean | undefined): readonly string[] =>
   members.map(({ name }) => name).filter(test)
 
-/**
- * Calls take almost no virtual time, so they seldom overlap on fast links. The promises of a program, such as a
- * latency, assume the network of Maelstrom.
- */
+/** Calls take almost no virtual time, so they seldom overlap on fast links. */
 const slowLinks: Condition = (run, knowledge) => {
   const ms = run.seed % 2 === 1 ? 15 : 30
   const plan = { links: { of: 'all', with: 'all' }, ms, jitterMs: ms }
-  return testsProgram(run) ? undefined : withFault(run, knowledge, 'slow', plan)
+  return knowledge.policy.keepsSpeed ? undefined : withFault(run, knowledge, 'slow', plan)
 }
 
 /** A database holds its locks while it waits for the disk, so this finds races within one statement. */
 const slowDisks: Condition = (run, knowledge) => {
   const targets = keepMembers(run, (node) => knowledge.syncingNodes.has(node))
-  if (targets.length === 0 || testsProgram(run)) return undefined
+  if (targets.length === 0 || knowledge.policy.keepsSpeed) return undefined
   return withFault(run, knowledge, 'disk-slow', { targets, bytesPerSecond: 262_144 })
 }
 
 /** A data race needs a second call to arrive during a pause, so the rate is high. */
 const preemption: Condition = (run, knowledge) => {
-  const { threadedNodes, catalog, system, hunt } = knowledge
+  const { threadedNodes, catalog, system, hunt, policy } = knowledge
   const own = keepMembers(run, (node) => threadedNodes.get(node))
   const targets = own.length > 0 ? own : keepMembers(run, (node) => threadedNodes.has(node))
   const chance = random(run.seed).fork('races')
   const plan = { ...Object(catalog.faults.get('preempt')!.plan(buildTopology(system, run.nodes), chance, 0)), targets }
   const { rate = 100, placement = chance.pick(['spread', 'together'] as const) } = hunt
-  // Replicas that are paused from the start may never elect a leader.
-  const at = knowledge.isReplicated ? run.timeLimitS / 2 : 0
+  const at = run.timeLimitS * (policy.calmShare ?? 0)
   const timeLimitS = at + run.timeLimitS / 2
   const paused = targets.length > 0 ? withFault({ ...run, timeLimitS }, knowledge, 'preempt', plan, at) : undefined
   return paused && { ...paused, rate, placement, timeLimitS }

@@ -5,13 +5,12 @@
  *    alone, whose lost data no peer can repair.
  * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
-import { RESERVE_S } from '../sweep/stores.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import { conditions } from './conditions.ts'
 import { drawRun } from './draw.ts'
@@ -34,7 +33,7 @@ export class ConfigurationSampler {
   private runs = 0
   private runningSamples = 0
   private hasFailedSample = false
-  /** A user's replica may need a peer, so a trial shows whether it works alone. That pays only if it syncs files. */
+  /** A user's replica may need a peer, so a sample shows whether it works alone. That pays only if it syncs files. */
   private mayTryAlone: boolean
   /** The samples that this session still lacks. Each has only the options that it must have. */
   private readonly wanted: Configuration[]
@@ -49,7 +48,7 @@ export class ConfigurationSampler {
     private readonly sweep: Pick<Sweep, 'explore'>,
   ) {
     const { workloads, sizes, allowsOneNode } = variety
-    this.mayTryAlone = knowledge.isReplicated && allowsOneNode && !sizes.includes(1)
+    this.mayTryAlone = knowledge.policy.triesOneNode === true && allowsOneNode && !sizes.includes(1)
     this.wanted = [
       ...workloads.map((workload) => ({ workload, nodes: sizes[0]!, options: {} })),
       ...(sizes.indexOf(1) > 0 ? [{ workload: workloads[0]!, nodes: 1, options: {} }] : []),
@@ -69,13 +68,13 @@ export class ConfigurationSampler {
   }
 
   next(): ChosenRun | string {
-    const { hunt, threadedNodes, syncingNodes, isReplicated } = this.knowledge
+    const { hunt, threadedNodes, syncingNodes, policy } = this.knowledge
     if (!backends[hunt.backend].recordsEvents) return 'it needs virtual time'
-    const isPlain = testsProgram(hunt) && threadedNodes.size + syncingNodes.size === 0
+    const isPlain = policy.mayBeStateless === true && threadedNodes.size + syncingNodes.size === 0
     this.isExhausted ||= isPlain && this.wanted.length === 0
     if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
     // On fast links, replicas hardly ever differ. So the main workload gets slow ones before the others get a sample.
-    const isSlowRunDue = isReplicated && this.variety.workloads.length > 1 && this.planned.size === 1
+    const isSlowRunDue = policy.seeksFailovers && this.variety.workloads.length > 1 && this.planned.size === 1
     const isFirst = this.wanted.length > 0 && !isSlowRunDue
     this.runningSamples += Number(isFirst)
     const run = isFirst ? this.planSample() : this.planWithCondition()
@@ -99,7 +98,7 @@ export class ConfigurationSampler {
     const usual = this.plan(configuration, seeds.shared, BUSY)
     const possible = Object.keys(conditions).filter((name) => conditions[name]!(usual, knowledge))
     // Data races are likeliest in the user's own threads, and need many runs.
-    const isRacy = !knowledge.isReplicated && [...knowledge.threadedNodes.values()].includes(true)
+    const isRacy = knowledge.policy.seeksDataRaces && [...knowledge.threadedNodes.values()].includes(true)
     const weights: Record<string, number> = { preemption: isRacy ? 4 : 0.4, midnight: 0.6, none: 0.5 }
     const untried = possible.filter((name) => !planned.has(`${nameSample(configuration)} ${name}`))
     const condition = variety.take(`${workload} with`, untried[0] ? untried : possible, (name) => weights[name] ?? 1)
@@ -116,13 +115,13 @@ export class ConfigurationSampler {
     const usual = { rate: RATE, placement: 'spread', concurrency: Math.max(clients, configuration.nodes) } as const
     const options = { ...findLightOptions(configuration.workload, catalog), ...configuration.options }
     const { quietTimeS: _, ...drawn } = drawRun({ ...usual, ...hunt, ...configuration, options }, seed, catalog)
-    const timeLimitS =
-      Math.max(1, calls / Math.max(drawn.rate, RATE / 10)) + (testsProgram(drawn) && drawn.nodes === 1 ? RESERVE_S : 0)
+    const { reserveS = 0 } = choosePolicy(drawn, catalog)
+    const timeLimitS = Math.max(1, calls / Math.max(drawn.rate, RATE / 10)) + reserveS
     return planRun({ ...drawn, timeLimitS, schedule: { start: 'idle', episodes: [] } }, catalog)
   }
 
   private learn(run: RunRecord, { verdict, recording }: RunResult, isFirst: boolean): void {
-    const isSound = this.knowledge.isVisit ? verdict.valid === true : verdict.valid !== false
+    const isSound = this.knowledge.policy.needsValidSample ? verdict.valid === true : verdict.valid !== false
     const hasWorked = isSound && recording?.calls.some(({ outcome }) => outcome === 'ok')
     this.runningSamples -= Number(isFirst)
     const { workload, nodes } = run

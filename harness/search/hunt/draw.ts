@@ -6,7 +6,6 @@
 import * as fc from 'fast-check'
 import { xorshift128plus } from 'pure-rand/generator/xorshift128plus'
 import { formatOption, type OptionValue } from '../../../checkers/core/options.ts'
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { backends, isQuick } from '../../backends/index.ts'
@@ -26,6 +25,7 @@ import { planRun } from '../../run/plan.ts'
 import type { ParsedParameters } from '../../run/request.ts'
 import { generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import { pickWeighted } from './patterns.ts'
 import { generateEventSchedule, generateHuntSchedule } from './schedules.ts'
 
@@ -189,9 +189,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
         : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
   })
   const drawn = drawOne(configuration, seed)
-  if (!testsProgram(hunt)) return drawn
-  // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few
-  // runs to rely on luck.
+  if (!choosePolicy(hunt, catalog).spreadsClients) return drawn
   return { ...drawn, placement: 'spread' as const, concurrency: Math.max(drawn.concurrency, drawn.nodes) }
 }
 

@@ -1,13 +1,13 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
 import { DURABILITY } from '../../../checkers/run/durability.ts'
-import { TEST_WORKLOAD } from '../../../results/contracts/application.ts'
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { System } from '../../plugin/system.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
-import { buildRunTopology, listReplicas } from '../../run/schedule/topology.ts'
+import { buildRunTopology } from '../../run/schedule/topology.ts'
+import { choosePolicy } from '../policy/choose.ts'
+import type { Policy } from '../policy/policy.ts'
 import { type Hunt, possibleFaults } from './draw.ts'
 
 /** What a hunt may do to a program that keeps its state on disk. */
@@ -15,20 +15,9 @@ const RESTART_ABILITIES = ['processes', 'volume', 'breakpoint', 'disk-rate']
 /** Leaders are polled four times a second, so shorter measurements are imprecise. */
 const FAILOVER_S = { assumed: 2, shortest: 0.5 }
 
-/** Whether a system consists of at least `least` replicas, as opposed to an application or a single server. */
-export const isReplicated = ({ nodes }: Hunt, { members, sizes, dependencies = [] }: System, least = 3): boolean => {
-  const all = members(nodes ?? sizes.default)
-  const replicas = listReplicas(all)
-  const isReplica = (group: string): boolean =>
-    all.some(({ name, role, service }) => replicas.includes(name) && [role, service].includes(group))
-  // Replicas may wait for each other at their start. The workers of an application wait for a database.
-  return replicas.length >= least && dependencies.every(({ from, to }) => !isReplica(from) || isReplica(to))
-}
-
 export class Knowledge {
   readonly system: System
-  readonly isReplicated: boolean
-  readonly isVisit: boolean
+  readonly policy: Policy
   /** The nodes that have synced a file while clients were calling. */
   readonly syncingNodes = new Set<string>()
   /** The nodes that have run native code with several threads, and whether the user has built it. */
@@ -49,10 +38,10 @@ export class Knowledge {
     readonly failoversS: number[] = [],
   ) {
     this.system = catalog.systems.get(given.system)!
-    this.isReplicated = isReplicated(given, this.system)
-    this.isVisit = catalog.workloads.get(TEST_WORKLOAD)?.isVisit === true
+    this.policy = choosePolicy(given, catalog)
     const topology = buildRunTopology(this.system, { nodes: this.system.sizes.default, ...given })
-    this.canInferLeader = this.isReplicated && topology.canInferLeader === true && this.mayPlace('lose-unsynced')
+    this.canInferLeader =
+      Boolean(this.policy.seeksFailovers && topology.canInferLeader) && this.mayPlace('lose-unsynced')
   }
 
   /** The hunt with what is known now. Until a run has shown otherwise, replicas are taken to have a leader. */
@@ -73,11 +62,9 @@ export class Knowledge {
 
   /** Whether a fault may act where a recording shows a place for it. Not every node needs a disk for that. */
   mayPlace(fault: string): boolean {
-    // Many replicas know each other by address on purpose.
-    const usual = fault === 'new-address' && this.isReplicated ? [] : [fault]
-    const { faults = usual, abilities = [] } = this.given
-    // A visit also gets plain kills at system calls, which stay if the user leaves power failures out.
-    const spared = this.isVisit && { withoutFaults: this.given.withoutFaults?.filter((one) => one === fault) ?? [] }
+    const { unusualFaults, keepsPlainKills } = this.policy
+    const { faults = unusualFaults?.includes(fault) ? [] : [fault], abilities = [], withoutFaults = [] } = this.given
+    const spared = keepsPlainKills && { withoutFaults: withoutFaults.filter((one) => one === fault) }
     const hunt = { ...this.given, ...spared, faults, abilities: [...abilities, ...RESTART_ABILITIES] }
     return faults.includes(fault) && possibleFaults(hunt, this.system, this.catalog).includes(fault)
   }
@@ -92,12 +79,13 @@ export class Knowledge {
     this.startS ??= recording.startS
     const syncs = recording.events.filter((event) => event.type === 'sync')
     for (const { node, at } of syncs) if (at > 0) this.syncingNodes.add(node)
-    if (!testsProgram(run) || this.files === 'data') return
+    if (!this.policy.mayBeStateless || this.files === 'data') return
     // Files that are never synced may be mere logs. Only a store promises to survive a restart with them.
     const hasWritten = recording.events.some((one) => one.type === 'unsynced' && one.changes.length > 0)
-    const isStore = verdict.rules?.some(({ name }) => name === DURABILITY) === true
-    this.files = syncs.length > 0 || (isStore && hasWritten) ? 'data' : hasWritten ? 'unsynced' : (this.files ?? 'none')
-    this.lacksData = isStore && this.files === 'none'
+    const isDurable = verdict.rules?.some(({ name }) => name === DURABILITY) === true
+    this.files =
+      syncs.length > 0 || (isDurable && hasWritten) ? 'data' : hasWritten ? 'unsynced' : (this.files ?? 'none')
+    this.lacksData = isDurable && this.files === 'none'
   }
 
   /** Returns one phrase for each thing that is known. */

@@ -2,14 +2,13 @@
  * The least search, without which no hunt passes.
  *
  * - Each fault that the user has named must hit the system in a run with a verdict.
- * - An application, a visit or a storage engine must get through level 1 of the systematic search.
- * - Replicas have too many cases for that. Unless the user names faults, they need the usual ones instead, as far as
- *   the hunt can inject them. The same holds with level 0, in the simulation, and where level 1 has no fault.
- * - A pair of replicas needs both.
+ * - The policy of the subject (`../policy/`) may ask for level 1 of the sweep.
+ * - Otherwise, unless the user names faults, the usual ones must hit the system, as far as the hunt can inject them.
+ *   The same holds with level 0, in the simulation, and where level 1 has no fault. A policy may also ask for both.
  */
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
 import { DURABILITY } from '../../../checkers/run/durability.ts'
-import { testsHosts, testsProgram } from '../../../results/contracts/backends.ts'
+import { testsHosts } from '../../../results/contracts/backends.ts'
 import type { Reason } from '../../../results/contracts/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { isQuick } from '../../backends/index.ts'
@@ -19,7 +18,7 @@ import type { Level } from '../sweep/agenda.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import type { ConfigurationSampler } from './configurations.ts'
 import { buildHuntTopology, findPlannableFaults, hasPerformanceGoals, hasUserSchedule, possibleFaults } from './draw.ts'
-import { isReplicated, type Knowledge } from './knowledge.ts'
+import type { Knowledge } from './knowledge.ts'
 import type { ChosenRun } from './scheduler.ts'
 
 /** Level 0 asks only that the usual faults hit the system. */
@@ -70,7 +69,7 @@ export class LeastSearch {
   private readonly hit = new Set<string>()
   /** The usual faults for each set of abilities, which grows when a program turns out to keep files. */
   private readonly usual = new Map<string, readonly Want[]>()
-  private isStore = false
+  private isDurable = false
   private hasFullRun = false
   private runningFullRuns = 0
   private vainRuns = 0
@@ -95,7 +94,7 @@ export class LeastSearch {
   /** Whether a full run should go before all others. */
   get isUrgent(): boolean {
     if (this.runningFullRuns > 0 || this.isSearching(this.leastLevel) || !this.wantsFullRun) return false
-    return this.knowledge.isReplicated || this.options.level === 0 || !this.hasCaseOfMissingFault
+    return this.knowledge.policy.leastLevel === 0 || this.options.level === 0 || !this.hasCaseOfMissingFault
   }
 
   /** The faults that the next full run should have. */
@@ -136,9 +135,8 @@ export class LeastSearch {
 
   private learn({ run, isSmall }: ChosenRun, { verdict, activity, isDismissed }: RunResult): void {
     const before = this.listMissing().length
-    this.isStore ||= verdict.rules?.some(({ name }) => name === DURABILITY) === true
-    // A fault of one replica alone says nothing about the cluster.
-    const isAlone = this.knowledge.isReplicated && run.nodes === 1
+    this.isDurable ||= verdict.rules?.some(({ name }) => name === DURABILITY) === true
+    const isAlone = this.knowledge.policy.triesOneNode && run.nodes === 1
     if (verdict.valid !== 'unknown' && !isDismissed && !isAlone) {
       this.hasFullRun ||= !isSmall
       for (const fault of Object.keys(activity?.faults ?? {})) this.hit.add(fault)
@@ -151,12 +149,12 @@ export class LeastSearch {
   }
 
   private get leastLevel(): 0 | 1 {
-    const { hunt, isVisit } = this.knowledge
+    const { hunt, policy } = this.knowledge
     const { level, sweep, samples } = this.options
     const hasLevels = !isQuick(hunt.backend) && !testsHosts(hunt) && !hasUserSchedule(hunt) && sweep.faults.length > 0
     // Only its samples or its rules show that a program keeps data.
-    const mayBeStateless = testsProgram(hunt) && typeof samples === 'string' && !this.isStore
-    return level !== 0 && hasLevels && (isVisit || !this.knowledge.isReplicated) && !mayBeStateless ? 1 : 0
+    const mayBeStateless = policy.mayBeStateless && typeof samples === 'string' && !this.isDurable
+    return level !== 0 && hasLevels && !mayBeStateless ? policy.leastLevel : 0
   }
 
   private isSearching(level: HuntLevel): boolean {
@@ -165,9 +163,8 @@ export class LeastSearch {
     return !samples.hasSampled || (sweep.calls.length > 0 && !sweep.hasEnded(level))
   }
 
-  /** A visit is over before a timed fault begins, so only the systematic search can hit it. */
   private get isPatient(): boolean {
-    return !this.knowledge.isVisit && this.vainRuns < PATIENCE[this.options.isPlanned ? 'planned' : 'drawn']
+    return this.knowledge.policy.hasFullRuns && this.vainRuns < PATIENCE[this.options.isPlanned ? 'planned' : 'drawn']
   }
 
   private get lacksFullRun(): boolean {
@@ -180,7 +177,7 @@ export class LeastSearch {
 
   private get hasCaseOfMissingFault(): boolean {
     const missing = this.listMissing().flat()
-    const isFirstDue = this.knowledge.isVisit && this.hit.size === 0
+    const isFirstDue = !this.knowledge.policy.hasFullRuns && this.hit.size === 0
     if (missing.length === 0 && !isFirstDue) return false
     return this.options.sweep.hasOpenCase(
       ({ episodes }) => isFirstDue || episodes.some((one) => missing.includes(one.fault)),
@@ -192,22 +189,15 @@ export class LeastSearch {
   }
 
   private listWanted(): readonly Want[] {
-    const { hunt, isVisit } = this.knowledge
+    const { hunt, policy } = this.knowledge
     const { basicFaults } = this.options.sweep.agenda
     if (hunt.faults) return hunt.faults.map((name) => [name])
     // Each run of a plan has no verdict unless its faults take effect.
     if ((hunt.planFile ?? hunt.template) !== undefined) return []
-    if (this.leastLevel === 1 && !this.isPair && (basicFaults.size > 0 || this.isSearching(1))) return []
-    return isVisit
-      ? [...basicFaults].map((name) => [name])
-      : this.usual.getOrInsertComputed(`${hunt.abilities}`, this.listUsual)
-  }
-
-  /** A primary and its replica may have different roles. */
-  private get isPair(): boolean {
-    const { hunt, system, isVisit } = this.knowledge
-    const hasPrimary = system.primaries !== undefined && system.dependencies === undefined
-    return !isVisit && (isReplicated(hunt, system, 2) || (hasPrimary && (hunt.nodes ?? system.sizes.default) > 1))
+    if (this.leastLevel === 1 && !policy.needsUsualFaults && (basicFaults.size > 0 || this.isSearching(1))) return []
+    return policy.hasFullRuns
+      ? this.usual.getOrInsertComputed(`${hunt.abilities}`, this.listUsual)
+      : [...basicFaults].map((name) => [name])
   }
 
   private readonly listUsual = (): readonly Want[] => {

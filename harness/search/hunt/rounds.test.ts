@@ -2,14 +2,12 @@
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
-import { loadCatalog } from '../../base/catalog.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { findAbilities } from '../loop/abilities.ts'
 import type { Hunt } from './draw.ts'
-import { isReplicated } from './knowledge.ts'
 import { createChooser } from './strategies.ts'
 
 const target = await loadSystem({
@@ -111,10 +109,4 @@ test.each([
 test('a hunt with a performance goal keeps its load even, and adds no latency to its rounds', () => {
   for (const { schedule, faults } of plan({ leaderChanges: 1 }, 7, { expectAvailability: 0.5 }).runs.slice(0, 1))
     expect([schedule.load, faults.includes('slow')]).toEqual([undefined, false])
-})
-
-test('workers with a database and a single server are not replicas', async () => {
-  const { systems } = await loadCatalog()
-  const judge = (name: string, nodes?: number) => isReplicated({ ...hunt, ...(nodes && { nodes }) }, systems.get(name)!)
-  expect([judge('etcd'), judge('garage'), judge('etcd', 1), judge('dbos', 3)]).toEqual([true, true, false, false])
 })

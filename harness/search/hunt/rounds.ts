@@ -8,10 +8,11 @@ import { planRun } from '../../run/plan.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { listRounds, nameRound, type Round } from './deck.ts'
 import { buildHuntTopology, drawRun, findPlannableFaults, hasPerformanceGoals, possibleFaults } from './draw.ts'
+import { findLeast } from './find-least.ts'
 import type { Knowledge } from './knowledge.ts'
 import { RoundSchedule, type RoundsRequest } from './round-schedule.ts'
 import type { ChosenRun, Seeds } from './scheduler.ts'
-import { findLeast, findLightOptions, type Variety } from './variety.ts'
+import { findLightOptions, type Variety } from './variety.ts'
 
 /** Without a time limit from the user, a run lasts for this many failovers, within these bounds. */
 const LENGTH = { failovers: 10, shortestS: 12, longestS: 100 }
@@ -130,10 +131,10 @@ export class RoundPlanner {
   }
 
   private plan(rounds: readonly PlannedEpisode[], request: RoundsRequest, nodes: number): RunRecord {
-    const { hunt, catalog, isReplicated } = this.knowledge
+    const { hunt, catalog, policy } = this.knowledge
     const { timeLimitS: faultS, topology, random } = request
     const workload = this.variety.takeWorkload('rounds of')
-    const isEven = hasPerformanceGoals(hunt) || !isReplicated || nodes === 1
+    const isEven = hasPerformanceGoals(hunt) || !policy.seeksFailovers || nodes === 1
     // Every fourth run of a workload keeps its clients busy, so that logs grow until they are compacted.
     const isBusy =
       this.variety.take(`load of ${workload}`, ['light', 'busy'], (load) => (load === 'light' ? 3 : 1)) === 'busy'

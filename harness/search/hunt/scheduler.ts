@@ -15,8 +15,8 @@ export interface ChosenRun {
   readonly title?: string
   /** A small run keeps no files. */
   readonly isSmall?: boolean
-  /** A trial has one replica alone, which its author may never have meant to work. */
-  readonly isTrial?: boolean
+  /** Set if the run has one replica alone, which its author may never have meant to work. */
+  readonly isLoneReplica?: boolean
   /** The scheduler sets this name. */
   readonly strategy?: string
   /** Gets a result with a violation. Returns simpler runs, of which the first that has one too becomes the finding. */

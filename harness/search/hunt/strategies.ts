@@ -1,5 +1,4 @@
 /** The strategies of a hunt, and their shares of the work. `docs/concepts/hunts.md` explains them. */
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import { type ChooserState, GUIDE_MEMORY_LENGTH } from '../../../results/contracts/hunt-memory.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../../results/defined.ts'
@@ -7,7 +6,7 @@ import { backends, isQuick } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { measureSweep } from '../loop/levels.ts'
 import type { RunChooser } from '../loop/search.ts'
-import type { SweepPolicy } from '../sweep/agenda.ts'
+import type { Level, Priorities } from '../sweep/agenda.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { ConfigurationSampler } from './configurations.ts'
 import { drawRun, type Hunt, hasPerformanceGoals, hasUserSchedule } from './draw.ts'
@@ -17,15 +16,6 @@ import { RoundPlanner } from './rounds.ts'
 import { type ChosenRun, type Seeds, type Strategy, StrategyScheduler } from './scheduler.ts'
 import { findLightOptions, Variety } from './variety.ts'
 
-/** Bugs of replicas mostly need a failover. Those of an application or one server need a fault at the right place. */
-const SHARES = {
-  replicated: { configurations: 3, systematic: 2, rounds: 8 },
-  other: { configurations: 7, systematic: 8, rounds: 1.5 },
-}
-
-/** If a hunt can end, the systematic search gets these shares while a level is open. */
-const LEVEL_SHARES = { 1: 100, 2: 20, 3: 8 }
-
 export interface ChooserOptions {
   /** Whether runs may have another length than `hunt.timeLimitS`, because the user has set no time limit. */
   readonly isTimeLimitOpen?: boolean
@@ -34,7 +24,7 @@ export interface ChooserOptions {
   /** The hunt ends with this level of the systematic search. Level 0 only lowers its least search. */
   readonly level?: HuntLevel | undefined
   readonly isShard?: boolean
-  readonly policy?: SweepPolicy
+  readonly priorities?: Priorities
   /** All shards have the same samples, whatever each remembers. The offset moves their other seeds. */
   readonly seedOffset?: number
   readonly sampleSeed?: number
@@ -73,7 +63,9 @@ const createRandomChooser = (
     return limitWork({ run: drawRun(faults[0] ? { ...hunt, faults } : hunt, takeSeed(), catalog) }, catalog)
   }
   const scheduler = new StrategyScheduler([
-    ...(refusal ? Object.keys(SHARES.other).map((name) => ({ name, share: () => 1, next: () => refusal })) : []),
+    ...(refusal
+      ? ['configurations', 'systematic', 'rounds'].map((name) => ({ name, share: () => 1, next: () => refusal }))
+      : []),
     { name: 'random', share: () => 1, next: draw },
   ])
   return {
@@ -90,7 +82,15 @@ export const createChooser = (
   catalog: Catalog,
   options: ChooserOptions = {},
 ): RunChooser => {
-  const { isTimeLimitOpen = false, hasFixedSeeds, level, isShard = false, policy, seedOffset = 0, sampleSeed } = options
+  const {
+    isTimeLimitOpen = false,
+    hasFixedSeeds,
+    level,
+    isShard = false,
+    priorities,
+    seedOffset = 0,
+    sampleSeed,
+  } = options
   const takeNew = (): number => (state.nextSeed++ + seedOffset) % (MAX_SEED + 1)
   const onlyRandom = (refusal?: string) => createRandomChooser(hunt, takeNew, catalog, options, refusal)
   if (isQuick(hunt.backend)) return onlyRandom()
@@ -100,7 +100,7 @@ export const createChooser = (
   const seeds: Seeds = { shared: takeNew(), takeNew }
   const knowledge = new Knowledge(hunt, catalog, [...failoversS])
   const variety = new Variety(hunt, catalog, new Map(Object.entries(tried)))
-  const sweep = new Sweep(knowledge, policy)
+  const sweep = new Sweep(knowledge, priorities)
   const samples = new ConfigurationSampler(knowledge, variety, { takeNew, shared: sampleSeed ?? seeds.shared }, sweep)
   const sampled = backends[hunt.backend].recordsEvents ? samples : 'it needs virtual time'
   const least = new LeastSearch(knowledge, { level, isShard, isPlanned: true, sweep, samples: sampled })
@@ -113,29 +113,21 @@ export const createChooser = (
     const faults = due.length > 0 ? due : undefined
     return { run: drawRun({ ...knowledge.hunt, ...usual, ...omitUndefined({ rate, faults }) }, takeNew(), catalog) }
   }
-  const shares = SHARES[knowledge.isReplicated ? 'replicated' : 'other']
-  // With replicas or several workloads, there is always another order of events or another option to try.
-  const canEnd = !knowledge.isReplicated && variety.workloads.length === 1
-  // A store has no links to slow down, so nothing else is worth a run before its crash states.
-  const levelShares = { ...LEVEL_SHARES, ...(testsProgram(hunt) && level !== 0 && { 1: Infinity }) }
-  const isLate = !knowledge.isReplicated && (!testsProgram(hunt) || hunt.nodes === 1)
-  const isUrgent = (): boolean => least.isUrgent
-  // Several workloads keep a hunt from ending, but their first level is still due.
-  const isByLevel = (): boolean => canEnd || Boolean(level) || (!knowledge.isReplicated && sweep.agenda.level === 1)
+  const { policy } = knowledge
+  // With several workloads, there is always another option to try. Their first level is still due.
+  const canEnd = policy.canEnd && variety.workloads.length === 1
+  const shareOfSweep = (open: Level = 3): number =>
+    canEnd || level || (policy.canEnd && open === 1) ? policy.shareOfLevel(open, level) : policy.sweepShare
+  const fullRuns = { share: () => policy.roundShare, isUrgent: () => least.isUrgent }
   const strategies: Strategy[] = [
     {
       name: 'configurations',
-      share: () => (samples.isUrgent ? Infinity : shares.configurations / (samples.isExhausted ? 12 : 1)),
+      share: () => (samples.isUrgent ? Infinity : policy.configurationShare / (samples.isExhausted ? 12 : 1)),
       next: () => samples.next(),
     },
-    {
-      name: 'systematic',
-      share: () =>
-        knowledge.isVisit ? Infinity : isByLevel() ? levelShares[sweep.agenda.level ?? 3] : shares.systematic,
-      next: () => sweep.next(),
-    },
-    { name: 'rounds', share: () => shares.rounds, isUrgent, isLate, next: () => rounds.next(least.listDue()) },
-    { name: 'random', share: () => shares.rounds, isUrgent, isLate: true, next: drawRandom },
+    { name: 'systematic', share: () => shareOfSweep(sweep.agenda.level), next: () => sweep.next() },
+    { name: 'rounds', ...fullRuns, isLate: policy.areRoundsLate, next: () => rounds.next(least.listDue()) },
+    { name: 'random', ...fullRuns, isLate: true, next: drawRandom },
   ]
   const scheduler = new StrategyScheduler(strategies, (run, result) => {
     knowledge.learn(run, result)
@@ -146,10 +138,10 @@ export const createChooser = (
   return {
     next() {
       const chosen = limitWork(scheduler.next(), catalog)
-      return least.follow({ ...chosen, isTrial: !variety.sizes.includes(chosen.run.nodes) })
+      return least.follow({ ...chosen, isLoneReplica: !variety.sizes.includes(chosen.run.nodes) })
     },
     hasEnded() {
-      if (knowledge.isVisit) {
+      if (!policy.hasFullRuns) {
         const last = level && !least.lacksFaults ? level : 3
         return !samples.isUrgent && (sweep.agenda.level ?? Infinity) > last
       }

@@ -9,17 +9,12 @@ import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { chooseRandomOptions, type Hunt } from './draw.ts'
+import { findLeast } from './find-least.ts'
 
 /** The options of a run are the most novel of this many draws. */
 const OPTION_DRAWS = 16
 
 export type Configuration = Pick<RunRecord, 'workload' | 'nodes' | 'options'>
-
-/** Returns the first of the items with the lowest measure. There must be at least one. */
-export const findLeast = <T>(items: readonly T[], measure: (item: T) => number): T => {
-  const measures = items.map(measure)
-  return items[measures.indexOf(measures.reduce((a, b) => Math.min(a, b)))]!
-}
 
 /** The options that make a workload cheap. */
 export const findLightOptions = (workload: string, { workloads }: Catalog): OptionTexts => {

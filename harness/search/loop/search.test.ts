@@ -56,7 +56,7 @@ test.each([
   const search = createSearch([valid, verdict, verdict])
   await search.execute({ run })
   const schedule = { episodes: Array(faults).fill({ fault: 'kill' }) }
-  await search.execute({ run: { ...run, schedule }, isSmall: true, isTrial: true })
+  await search.execute({ run: { ...run, schedule }, isSmall: true, isLoneReplica: true })
   expect(search.conclude([], undefined).outcome).toBe(outcome)
 })
 
@@ -64,7 +64,7 @@ testExcuse('dismissed-trial', 'a replica that loses a write when it is killed al
   const search = createSearch([valid, lost, lost])
   await search.execute({ run })
   const schedule = { episodes: Array(1).fill({ fault: 'kill' }) }
-  await search.execute({ run: { ...run, schedule }, isSmall: true, isTrial: true })
+  await search.execute({ run: { ...run, schedule }, isSmall: true, isLoneReplica: true })
   return search.conclude([], undefined).outcome
 })
 
@@ -76,9 +76,9 @@ testExcuse('unconfirmed-branch', 'a crash of a branch whose replay has no verdic
   return search.conclude([], undefined).outcome
 })
 
-test('a search counts the branches and the trials that it has excused', async () => {
+test('a search counts the branches and the lone replicas that it has excused', async () => {
   const search = createSearch([crashed, valid, crashed], 1)
   await search.execute({ run, isSmall: true })
-  await search.execute({ run, isSmall: true, isTrial: true })
+  await search.execute({ run, isSmall: true, isLoneReplica: true })
   expect(search.tally.excuses.map(({ name }) => name)).toEqual(['unconfirmed-branch', 'dismissed-trial'])
 })

@@ -96,7 +96,7 @@ export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excu
 }
 
 /**
- * Whether a trial may have gone wrong only for the lack of a peer. That can explain anything in a run without faults,
+ * Whether a lone replica may have gone wrong only for the lack of a peer. That can explain anything in a run without faults,
  * and a crash or a silence in any run. It does not excuse wrong answers after a fault, if those before it were right.
  */
 const mayLackPeer = ({ schedule }: RunRecord, { verdict: { outcome, anomalies, reasons } }: RunResult): boolean =>
@@ -105,7 +105,7 @@ const mayLackPeer = ({ schedule }: RunRecord, { verdict: { outcome, anomalies, r
       anomalies.some(({ checker, type }) => checker.startsWith('run-') || type === 'unreadable')
     : outcome === 'error' || reasons.some(isSuspicious)
 
-const dismissTrial = (result: RunResult): RunResult => {
+const dismiss = (result: RunResult): RunResult => {
   const message = 'the hunt has tried one replica alone, which may need a peer; that says nothing about the cluster'
   const conclusion = deriveConclusion([{ code: 'too-few-verdicts', message }])
   const verdict = { ...result.verdict, ...conclusion, valid: 'unknown' as const, anomalies: [], rules: [] }
@@ -223,10 +223,16 @@ export class Search {
   }
 
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
-  private async executeBranch({ run, isSmall = false, isTrial, listParts, isRepeat }: ChosenRun): Promise<RunResult> {
+  private async executeBranch({
+    run,
+    isSmall = false,
+    isLoneReplica,
+    listParts,
+    isRepeat,
+  }: ChosenRun): Promise<RunResult> {
     const { executor, printLine, signal } = this.options
     const branched = await executor.run(toBranchJob(run, isSmall), signal)
-    if (isTrial && mayLackPeer(run, branched)) return dismissTrial(branched)
+    if (isLoneReplica && mayLackPeer(run, branched)) return dismiss(branched)
     // A packed run may have several causes, and its parts tell them apart.
     const result = listParts ? branched : await this.excuse(branched)
     const isFromStart = !isSmall && result.cost?.restores === 0

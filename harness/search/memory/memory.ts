@@ -24,10 +24,10 @@ import type { RunResult } from '../../executor/executor.ts'
 import { toBranchJob } from '../../executor/job.ts'
 import { identifyBuild } from '../../executor/queue/inputs.ts'
 import type { Hunt } from '../hunt/draw.ts'
-import { isReplicated } from '../hunt/knowledge.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { type ChooserOptions, createChooser } from '../hunt/strategies.ts'
 import type { RunChooser, SearchOptions } from '../loop/search.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import { orderByAge, restrictToShard, type Shard } from './order.ts'
 import { type EarlierRun, RunLog } from './run-log.ts'
 
@@ -83,7 +83,7 @@ export class HuntMemory {
     const requireOwn = withMigration('huntOrder', huntOrder).refine(({ name }) => name === this.name)
     this.order = this.read('json', (path) => requireOwn.parse(JSON.parse(`${readRegularFile(path)}`))) ?? this.order
     const hasSamples = this.createChooser(this.order).next().isSmall === true
-    this.keepsSeed = hasSamples && !isReplicated(hunt, catalog.systems.get(hunt.system)!)
+    this.keepsSeed = hasSamples && choosePolicy(hunt, catalog).canEnd
     if (!hasSamples) this.begin(this.order)
     else if (!(await this.resume())) await this.beginLog()
     this.write(() => this.log?.keep())

@@ -2,7 +2,7 @@
 import type { HuntOrder } from '../../../results/contracts/hunt-memory.ts'
 import { computeDigest } from '../../base/digest.ts'
 import type { ChooserOptions } from '../hunt/strategies.ts'
-import { type SweepPolicy, type Task, toGoalKey } from '../sweep/agenda.ts'
+import { type Priorities, type Task, toGoalKey } from '../sweep/agenda.ts'
 
 /** More than all other parts of a rank together. */
 const RANK_PER_GENERATION = 1000
@@ -15,7 +15,7 @@ const namePlace = ({ goal }: Task): string => computeDigest(goal.place)
  * Within a level, new places come first, then the untried faults of known places, and then those tried longest ago.
  * @param order gets the cases that are done
  */
-export const orderByAge = (order: HuntOrder): SweepPolicy => {
+export const orderByAge = (order: HuntOrder): Priorities => {
   const before = { ...order.tried }
   const findAge = (task: Task): number => (namePlace(task) in before ? 1 + (before[nameCase(task)] ?? 0) : 0)
   return {
@@ -36,12 +36,12 @@ export interface Shard {
 /** All shards look for places. Each single fault belongs to one of them, and so do the second faults that follow it. */
 export const restrictToShard = (
   { index, of }: Shard = { index: 1, of: 1 },
-  policy: SweepPolicy = { weigh: () => 0 },
-): Pick<ChooserOptions, 'policy' | 'seedOffset' | 'sampleSeed' | 'isShard'> => {
+  priorities: Priorities = { weigh: () => 0 },
+): Pick<ChooserOptions, 'priorities' | 'seedOffset' | 'sampleSeed' | 'isShard'> => {
   const isOwn = (task: Task): boolean =>
     task.kind === 'probe' || task.level === 3 || Number.parseInt(nameCase(task).slice(0, 8), 16) % of === index - 1
   return {
-    policy: { ...policy, weigh: (task) => (isOwn(task) ? policy.weigh(task) : undefined) },
+    priorities: { ...priorities, weigh: (task) => (isOwn(task) ? priorities.weigh(task) : undefined) },
     seedOffset: (index - 1) * SEEDS_PER_SHARD,
     ...(of > 1 && { sampleSeed: 1, isShard: true }),
   }

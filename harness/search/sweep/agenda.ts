@@ -4,7 +4,7 @@ import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
-import { findLeast } from '../hunt/variety.ts'
+import { findLeast } from '../hunt/find-least.ts'
 
 export const LEVELS = [1, 2, 3] as const
 export type Level = (typeof LEVELS)[number]
@@ -54,7 +54,7 @@ export interface Task {
 }
 
 /** Narrows and orders a search from outside: for a shard, for a hunt that remembers, or for the check of a finding. */
-export interface SweepPolicy {
+export interface Priorities {
   /** Returns what to add to the rank of a task, or undefined to leave the task out. */
   weigh(task: Task): number | undefined
   onDone?(task: Task): void
@@ -76,7 +76,7 @@ export class SweepQueue {
   private readonly sound = new Set<Task>()
   private readonly groupRanks = new Map<string, number>()
 
-  constructor(private readonly policy: SweepPolicy = { weigh: () => 0 }) {}
+  constructor(private readonly priorities: Priorities = { weigh: () => 0 }) {}
 
   /** The lowest level that has a waiting task. */
   get level(): Level | undefined {
@@ -86,7 +86,7 @@ export class SweepQueue {
   /** @param key tasks with the same key do the same. Only the best one runs */
   add(key: string, task: Task): void {
     const known = this.tasks.get(key)
-    const weight = known && compareTasks(task, known) >= 0 ? undefined : this.policy.weigh(task)
+    const weight = known && compareTasks(task, known) >= 0 ? undefined : this.priorities.weigh(task)
     if (weight === undefined || (known && !this.waiting.delete(known))) return
     this.weights.set(task, weight)
     this.tasks.set(key, task)
@@ -129,7 +129,7 @@ export class SweepQueue {
   /** @param couldAct false if the run has shown that the fault is impossible at its place */
   finish(task: Task, couldAct = true): void {
     this.done.set(task, couldAct ? 'covered' : 'impossible')
-    this.policy.onDone?.(task)
+    this.priorities.onDone?.(task)
   }
 
   /** Records how a run of the task has ended. A later run without a violation does not erase an earlier violation. */

@@ -4,7 +4,7 @@
  * those that look at the result. No call is invented, and each stays with its client.
  */
 import type { RecordedOperation } from '../../plugin/recording.ts'
-import { findLeast } from '../hunt/variety.ts'
+import { findLeast } from '../hunt/find-least.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import { isOrigin, isRepeat, listValueFeatures, MIN_RELATED_SCORE, scoreRelation } from './relations.ts'
 
@@ -164,18 +164,3 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
   ]
   return new Map(features.map(([name, rank]) => [`${f} ${outcome} ${name}`, rank + (outcome === 'ok' ? 0 : 0.5)]))
 }
-
-/** Each step of a visit races with each step that does not need a later result. A second set retries it. */
-export const listVisitSets = (steps: readonly Call[]): readonly CallSet[] =>
-  steps.flatMap((call, nth) => {
-    const possible = steps
-      .map((other, place) => ({ call: { ...other, thread: 1 }, isRelated: Math.abs(place - nth) <= 1 }))
-      .filter(({ call: { uses } }) => !steps.slice(nth + 1).some(({ f }) => uses?.includes(f)))
-    const followers = possible.filter(({ call: { uses } }) => uses?.includes(call.f))
-    const rivals = possible.filter((one) => !followers.includes(one))
-    const set = { readyS: 0, before: steps.slice(0, nth), call, rivals: [], after: [], rank: 0 }
-    return [
-      { ...set, rivals, followers },
-      { ...set, after: [call], rank: 2 },
-    ]
-  })

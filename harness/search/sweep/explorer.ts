@@ -13,24 +13,26 @@
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault
  * Injection Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
-import { testsProgram } from '../../../results/contracts/backends.ts'
+
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import { isStore, planWorkload } from '../../judge/plan-workload.ts'
+import { planWorkload } from '../../judge/plan-workload.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
+import { choosePolicy } from '../policy/choose.ts'
+import type { Policy } from '../policy/policy.ts'
 import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
-import { type CallSet, isOverwrite, listVisitSets, SampledRun } from './call-sets.ts'
+import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
 import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } from './orders.ts'
 import { Packer } from './packs.ts'
-import type { Branch, NamedFaultPoint, Script } from './script.ts'
+import type { FaultCase, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, isLastCallUnsent, toEpisode, toSchedule, toScript } from './script.ts'
-import { endAtFault, RESERVE_S, writeAfterRecovery } from './stores.ts'
+import { endAtFault, writeAfterRecovery } from './stores.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 export const WATCH_S = { usual: 3, longest: 12 }
@@ -54,8 +56,6 @@ const PENALTY = {
   read: 0.9,
   /** A write that replaces another has more to lose than the first one, so it gets the places that both have. */
   overwrite: -0.11,
-  /** Replicas are built to repeat a request that has failed. */
-  requestOfReplica: 1.2,
   secondFault: 1.3,
 }
 
@@ -109,7 +109,7 @@ interface Probe {
 interface Place {
   readonly probe: Probe
   readonly point: NamedFaultPoint
-  /** Counts twice as much as the rank of a branch, which is that of its way to fail. */
+  /** Counts twice as much as the rank of a case, which is that of its way to fail. */
   readonly rank: number
   readonly probed: Recording
 }
@@ -118,7 +118,8 @@ export class Explorer {
   private readonly sample: SampledRun
   private readonly topology: Topology
   private readonly rank: number
-  private readonly isStore: boolean
+  /** The policy of the sample. One replica alone may be a storage engine, which the hunt's subject is not. */
+  private readonly policy: Policy
   private readonly calls: Recording['calls']
   private readonly reserve: Recording['calls']
   /** Undefined unless the workload can make its calls again, with fresh inputs. */
@@ -131,34 +132,37 @@ export class Explorer {
     const { sample, recording, knowledge, agenda, nth } = options
     const workload = knowledge.catalog.workloads.get(sample.workload)!
     const plan = planWorkload(sample, workload)
-    this.isStore = isStore(sample, plan)
+    this.policy = choosePolicy(sample, knowledge.catalog, plan)
+    const { listCallSets, triesCrashStates, reserveS = 0 } = this.policy
     const isRead = (f: string): boolean => workload.safe.includes(f)
-    if (plan.choices && !knowledge.isVisit) this.packer = new Packer(agenda, this.plan.bind(this), isRead)
-    const endS = this.isStore ? sample.timeLimitS - RESERVE_S : Infinity
+    if (plan.choices && !listCallSets) this.packer = new Packer(agenda, this.plan.bind(this), isRead)
+    const endS = triesCrashStates ? sample.timeLimitS - reserveS : Infinity
     this.calls = recording.calls.filter(({ at }) => at < endS)
     this.reserve = recording.calls.slice(this.calls.length)
     this.sample = new SampledRun(this.calls, workload.safe)
     this.topology = buildTopology(knowledge.system, sample.nodes, knowledge.hunt.systemVersion)
     // One replica alone is the cheapest place for crash states.
-    this.rank = knowledge.isReplicated && sample.nodes === 1 ? -0.2 : PENALTY.configuration * nth
+    this.rank = knowledge.policy.triesOneNode && sample.nodes === 1 ? -0.2 : PENALTY.configuration * nth
   }
 
   /** @returns whether the sample gives anything to search */
   begin(): boolean {
-    const { sample, recording, level, sets, knowledge } = this.options
+    const { sample, recording, level, sets } = this.options
+    const { listCallSets, triesCrashStates, mayBeStateless } = this.policy
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return false
     // The files of a replica that never syncs may be mere logs. It promises no restart.
-    const hasData = recording.events.some((one) => one.type === 'sync' || (this.isStore && Object(one).changes?.length))
-    if (testsProgram(sample) && !hasData) return false
+    const hasData = recording.events.some(
+      (one) => one.type === 'sync' || (triesCrashStates && 'changes' in one && one.changes.length > 0),
+    )
+    if (mayBeStateless && !hasData) return false
     const calls = this.calls.map((call) => toPlannedCall(call, call.at))
-    const start = { fromS: this.isStore || sets ? 0 : WARM_UP_S, ...(sets && ({ isCold: true } as const)) }
+    const start = { fromS: triesCrashStates || sets ? 0 : WARM_UP_S, ...(sets && ({ isCold: true } as const)) }
     const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
-    if (!this.isStore) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    for (const set of sets ?? (knowledge.isVisit ? listVisitSets(this.calls) : this.sample.chooseSets()))
-      this.addSet(set)
-    if (sets || !knowledge.isVisit) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
+    if (!triesCrashStates) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
+    for (const set of sets ?? listCallSets?.(this.calls) ?? this.sample.chooseSets()) this.addSet(set)
+    if (sets || !listCallSets) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
   }
 
@@ -168,7 +172,7 @@ export class Explorer {
     const rank = set.rank + (isOverwrite(set) ? PENALTY.overwrite : 0)
     this.addProbe({ script, set, level, rank, untilS: script.fromS + WATCH_S.usual })
     // Calls that begin together can also race where they send no request, as in an embedded database.
-    for (const { call } of this.options.knowledge.isVisit ? set.rivals : []) {
+    for (const { call } of this.policy.listCallSets ? set.rivals : []) {
       const calls = [...script.calls, toPlannedCall(call, script.calls.at(-1)!.at)]
       const both = { script: { ...script, calls, fromS: Infinity }, untilS: script.fromS }
       this.addProbe({ ...both, level: call.f === set.call.f ? level : 2, rank })
@@ -219,7 +223,7 @@ export class Explorer {
     const watchedS = untilS - script.fromS
     if (set && watchedS < WATCH_S.longest && late.some(({ place }) => !this.known.has(place)))
       this.addProbe({ ...probe, untilS: untilS + watchedS })
-    if (set && this.options.knowledge.isVisit) this.addLateProbe(probe, recording)
+    if (set && this.policy.watchesLateTimers) this.addLateProbe(probe, recording)
     for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
     for (const point of points.filter((one) => !overlapsOwnFault(one, script))) {
@@ -230,19 +234,19 @@ export class Explorer {
       if (point.pairRank === undefined) continue
       const racing = set && (isBackground ? set : withFollowers(set, point, recording))
       const races = racing ? listRivalCallRaces(racing, script, point, isBackground, this.sample) : []
-      for (const race of races) this.addBranch(race, place)
+      for (const race of races) this.addCase(race, place)
       // A worker that starts may miss a call between its first look at the data and its subscription.
       if (recovery?.places.includes(point.place))
         for (const race of listRivalCallRaces(recovery.set, script, point, true, this.sample))
-          this.addBranch(race, { ...place, rank: rank + PENALTY.background })
+          this.addCase(race, { ...place, rank: rank + PENALTY.background })
       if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
         for (const race of listRestartRaces(set, script, point, this.topology))
-          this.addBranch(race, { ...place, rank: rank + PENALTY.secondFault })
-      if (script.isBusy && script.episodes.length === 0) this.addBranch(holdUnderLoad(script, point), place)
+          this.addCase(race, { ...place, rank: rank + PENALTY.secondFault })
+      if (script.isBusy && script.episodes.length === 0) this.addCase(holdUnderLoad(script, point), place)
     }
   }
 
-  /** A visit settles before its reads, so its recording also has the work of late timers. */
+  /** Watches for longer if the recording has new places before its final reads. */
   private addLateProbe(probe: Probe, recording: Recording): void {
     const { script, untilS } = probe
     const { finalCallS = untilS } = recording
@@ -263,11 +267,11 @@ export class Explorer {
     const { at, actsAt = at } = point
     const script = { ...before, episodes: [...before.episodes, toEpisode(point)], fromS: actsAt }
     const isBasic = point.isBasic && point.pairRank === undefined
-    const isCrashState = this.isStore && !this.options.sets && isBasic
-    const branch = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
-    this.addBranch(branch, place, (seen) => this.followUp(script, seen, place))
+    const isCrashState = this.policy.triesCrashStates && !this.options.sets && isBasic
+    const faulted = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
+    this.addCase(faulted, place, (seen) => this.followUp(script, seen, place))
     if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
-      this.addBranch(writeAfterRecovery(branch, this.reserve, this.options.sample.operationTimeoutMs), place)
+      this.addCase(writeAfterRecovery(faulted, this.reserve, this.options.sample.operationTimeoutMs), place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
@@ -303,9 +307,9 @@ export class Explorer {
     return this.packer !== undefined && this.isMovable(point) && isSmall
   }
 
-  private addBranch(branch: Branch, place: Place, onValid: (seen: Recording) => void = () => {}): void {
-    const { agenda, knowledge, nth } = this.options
-    const { goal, script, rank, isBasic, bystander } = branch
+  private addCase(faulted: FaultCase, place: Place, onValid: (seen: Recording) => void = () => {}): void {
+    const { agenda, nth } = this.options
+    const { goal, script, rank, isBasic, bystander } = faulted
     const { probe, point, probed } = place
     const learn = (result: RunResult): void => {
       agenda.noteResult(task, result)
@@ -321,7 +325,7 @@ export class Explorer {
     const way = `${level === 3} ${point.fault} ${goal.way}`
     const isBackground = this.background.has(point.place)
     const isAside = isBackground || script.isBusy || (script.isCold && probe.level > 1)
-    const isPerCall = (this.options.sets || knowledge.isVisit) && !isBackground
+    const isPerCall = (this.options.sets || this.policy.listCallSets) && !isBackground
     const scope = isPerCall && `${probe.set?.call.f} ${probe.set?.rank} ${script.episodes.length}`
     const task: Task = {
       configuration: nth,
@@ -355,7 +359,7 @@ export class Explorer {
     const run = { ...recording, topology: this.topology, fromS, untilS, mayLoseWrites, isNamed, keepsPower }
     return faults.flatMap((fault) => {
       const { listPoints, needs } = knowledge.catalog.faults.get(fault)!
-      const more = knowledge.isReplicated && needs.includes('requests') ? PENALTY.requestOfReplica : 0
+      const more = needs.includes('requests') ? (knowledge.policy.requestPenalty ?? 0) : 0
       return listPoints!(run).map(({ rank, pairRank, ...point }) => ({
         ...point,
         fault,
@@ -367,7 +371,7 @@ export class Explorer {
 
   private plan({ schedule, timeLimitS }: Pick<RunRecord, 'schedule' | 'timeLimitS'>): RunRecord {
     const { sample, knowledge } = this.options
-    const start = this.isStore || this.packer ? 'warm' : 'idle'
+    const start = this.policy.triesCrashStates || this.packer ? 'warm' : 'idle'
     return planRun({ ...sample, timeLimitS, schedule: { start, ...schedule } }, knowledge.catalog)
   }
 }

@@ -5,7 +5,7 @@ import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
-import { type Branch, type NamedFaultPoint, type Script, toEpisode } from './script.ts'
+import { type FaultCase, type NamedFaultPoint, type Script, toEpisode } from './script.ts'
 
 export const ORDER = 'order of two calls'
 
@@ -31,7 +31,7 @@ const labelHold = (call: string, { label, place }: NamedFaultPoint, column: stri
 })
 
 /** A request that is held while the sample goes on meets many rivals, and more state than a small set has. */
-export const holdUnderLoad = (script: Script, point: NamedFaultPoint): Branch => {
+export const holdUnderLoad = (script: Script, point: NamedFaultPoint): FaultCase => {
   const { at, actsAt = at, fault, place, family = place, pairRank = 0 } = point
   // No call may follow the hold, because it could repair the damage. A client that waits would make its calls then.
   const lastS = actsAt + 0.9 * HOLD_S.underLoad
@@ -62,7 +62,7 @@ export const listRivalCallRaces = (
   point: NamedFaultPoint,
   isBackground: boolean,
   sample: SampledRun,
-): readonly Branch[] => {
+): readonly FaultCase[] => {
   const { at, actsAt = at, pairRank = 0 } = point
   const afterCallS = measureDelay(set, script, point)
   const isOfTimer = afterCallS > TIMER_S
@@ -97,7 +97,7 @@ export const listRestartRaces = (
   script: Script,
   point: NamedFaultPoint,
   topology: Topology,
-): readonly Branch[] => {
+): readonly FaultCase[] => {
   const { at, actsAt = at, pairRank: rank = 0 } = point
   const killS = roundToTenthMs(actsAt + findSlack(measureDelay(set, script, point)) + RIVAL_S.early)
   const nodes = new Map(topology.members.map(({ name, role, service = role }) => [service, name]))

@@ -30,7 +30,7 @@ export interface Script {
 }
 
 /** A script with a fault. Its rank is 0 for the likeliest way to fail, and 2 for one that seldom finds a bug. */
-export interface Branch {
+export interface FaultCase {
   readonly goal: CoverageGoal
   readonly script: Script
   readonly rank: number

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { PlannedCall } from '../../../results/contracts/schedule.ts'
-import type { Branch } from './script.ts'
+import type { FaultCase } from './script.ts'
 import { writeAfterRecovery } from './stores.ts'
 
 const toCall = (f: string, value: PlannedCall['value']): PlannedCall => ({ at: 0, thread: 0, f, value })
@@ -8,8 +8,8 @@ const toCall = (f: string, value: PlannedCall['value']): PlannedCall => ({ at: 0
 const planAfter = (kept: string, reserve: readonly PlannedCall[]) => {
   const plan = { call: 'sync-end', losesUnsynced: true, keeps: { n0: kept } }
   const script = { calls: [], after: [], episodes: [{ at: 1, for: 0.1, fault: 'syscall:crash', plan }], fromS: 1 }
-  const branch: Branch = { goal: { unit: 'crash state', place: 'a sync' }, script, rank: 0 }
-  const { calls, episodes } = writeAfterRecovery(branch, reserve, 1000).script
+  const faulted: FaultCase = { goal: { unit: 'crash state', place: 'a sync' }, script, rank: 0 }
+  const { calls, episodes } = writeAfterRecovery(faulted, reserve, 1000).script
   return { values: calls.map(({ value }) => value), isKill: !('losesUnsynced' in Object(episodes[0]!.plan)) }
 }
 

@@ -3,10 +3,8 @@ import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { CrashState } from '../../plugin/capabilities/disks.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import { type Branch, findEndOfFaults, GAP_S, type Script } from './script.ts'
+import { type FaultCase, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
-/** The calls of a store's sample in this last time follow its recovery, because values must not repeat; s. */
-export const RESERVE_S = 0.4
 const WRITES_AFTER_KILL = 2
 
 /** A store's final reads must follow the power failure before any write does, which could hide a loss. */
@@ -44,7 +42,7 @@ const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] 
  * Writes after the recovery, and cuts the power again. A log that keeps its torn end puts these writes behind it, where
  * the next recovery does not look.
  */
-export const writeAfterRecovery = ({ goal, script }: Branch, reserve: readonly PlannedCall[], timeoutMs: number) => {
+export const writeAfterRecovery = ({ goal, script }: FaultCase, reserve: readonly PlannedCall[], timeoutMs: number) => {
   const writes = listBlindWrites(reserve)
   const kill = writes.length > 0 && toKill(script.episodes.at(-1)!)
   const later = kill ? writes : reserve

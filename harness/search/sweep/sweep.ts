@@ -10,7 +10,7 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type ChosenRun, measureWork } from '../hunt/scheduler.ts'
-import { type Level, type SweepPolicy, SweepQueue, type Task } from './agenda.ts'
+import { type Level, type Priorities, SweepQueue, type Task } from './agenda.ts'
 import { Explorer, type ExplorerOptions } from './explorer.ts'
 
 const MAX_CONFIGURATIONS = 12
@@ -46,9 +46,9 @@ export class Sweep {
 
   constructor(
     readonly knowledge: Knowledge,
-    policy?: SweepPolicy,
+    priorities?: Priorities,
   ) {
-    this.agenda = new SweepQueue(policy)
+    this.agenda = new SweepQueue(priorities)
     const { faults } = knowledge.catalog
     this.faults = [...faults.keys()].filter((name) => faults.get(name)!.listPoints && knowledge.mayPlace(name))
   }
