@@ -36,9 +36,8 @@ const writePage = async (sweep: Sweep, store: string) => {
     listCases: () => sweep.agenda.listCases(),
     summarize: () => ({ strategies: [], learned: [], sweep: measureSweep(sweep) }),
   }
-  const writer = new HuntPageWriter({ hunt, store, command: '', coverage, chooser } as unknown as HuntPageOptions)
+  using writer = new HuntPageWriter({ hunt, store, command: '', coverage, chooser } as unknown as HuntPageOptions)
   await writer.refresh()
-  writer.stop()
   const html = readFileSync(join(store, 'pages', `${listHuntIds(store)[0]}.html`), 'utf8')
   const json = coverageToJson(coverage) as { systematic: SweepCoverage['units']; levels: SweepCoverage['levels'] }
   return { html, json }

@@ -30,7 +30,8 @@ import type { SingleHuntRequest } from './hunt-request.ts'
 import type { OpenedHunt } from './open-hunt.ts'
 import { UnminimizedViolations } from './unminimized.ts'
 
-export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'catalog' | 'store' | 'queue'> {
+export interface HuntPageOptions extends Pick<OpenedHunt, 'hunt' | 'catalog' | 'store'> {
+  readonly queue: OpenedHunt['queue']
   readonly command: string
   readonly coverage: Coverage
   readonly chooser: RunChooser
@@ -88,11 +89,11 @@ export class HuntPageWriter {
 
   /** Writes the final page, and returns its path. A failure is only a warning. */
   finish(end: HuntEnd): Promise<string | undefined> {
-    this.stop()
+    this[Symbol.dispose]()
     return this.inTurn(() => this.write(end))
   }
 
-  stop(): void {
+  [Symbol.dispose](): void {
     this.isStopped = true
     clearInterval(this.timer)
   }

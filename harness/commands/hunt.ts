@@ -46,63 +46,80 @@ export interface HuntReport extends HuntResult {
 /** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
 export const executeHunt = async (request: SingleHuntRequest, context: CommandContext): Promise<HuntReport> => {
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
-  const { seed, expect } = request.parameters
-  if (seeds && (request.runs ?? seed) !== undefined)
+  if (seeds && (request.runs ?? request.parameters.seed) !== undefined)
     throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
   const runs = seeds?.count ?? request.runs
   if (request.all && request.keep?.endsWith('.json'))
     throw new UsageError(`--keep ${request.keep}: expected a folder with --all`)
   if (seeds && request.level) throw new UsageError('--seeds: cannot be combined with --level')
-  let writer: HuntPageWriter | undefined
-  return withHunt({ ...request, runs }, context, async (opened) => {
-    const { hunt, catalog, known, level, printLine, isApplication, replicaAdvice } = opened
-    const { shard, onPage } = request
-    const onChange = () => writer!.refresh()
-    const hasWorkers = opened.queue !== undefined
-    const campaign = request.all ? new Campaign({ ...opened, hasWorkers, onChange }) : undefined
-    request.onStart?.()
-    const choosing = { level, isTimeLimitOpen: request.parameters.timeLimitS === undefined, hasFixedSeeds: !!seeds }
-    const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
-    const remembers = request.remembers && (seed ?? seeds ?? expect) === undefined
-    const memory = remembers ? new HuntMemory({ ...opened, choosing, shard, excuses, warn: context.warn }) : undefined
-    const state = { nextSeed: seeds?.first ?? seed ?? 1 }
-    const chooser =
-      (await memory?.open()) ?? createChooser(hunt, state, catalog, { ...choosing, ...restrictToShard(shard) })
-    const coverage = new Coverage()
-    const status = new HuntStatus({ ...opened, chooser, coverage, jobs: opened.executor.backlog(opened.backend) })
-    const hasStatusLine = context.progress?.showSearch(() => status.describe())
-    const command = formatHuntCommand(hunt, request)
-    writer = new HuntPageWriter({ ...opened, command, coverage, chooser, campaign, onPage, warn: context.warn })
-    await writer.refresh()
-    let printedAt = monotonicMs()
-    const hunted = await runHunt({
-      ...opened,
-      chooser,
-      coverage,
-      campaign,
-      expect,
-      earlier: memory?.earlier,
-      onChoice: (chosen) => {
-        status.chosen = chosen
-      },
-      onViolation: (violation) => writer!.addViolation(violation),
-      onProgress: () => {
-        // A queue has its own deadline, which must give way to the least search as well.
-        if (opened.isBudgetOpen && level === undefined)
-          opened.queue?.withdrawAfter(chooser.isBelowLeast!() ? Infinity : opened.budgetMs - coverage.tookMs)
-        if (hasStatusLine || monotonicMs() - printedAt < PROGRESS_MS) return
-        printedAt = monotonicMs()
-        printLine([describeCounts(coverage), ...status.describeRest()].join('; '))
-      },
-    })
-    for (const cost of [opened.trialCost, ...(memory?.costs ?? [])]) hunted.coverage.addStarts(cost)
-    const summary = await examineValidHunt(hunted, opened)
-    memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
-    if (hunted.violation && !campaign) await writer.refresh()
-    const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
-    const page = await writer.finish({ ...hunted, summary, minimized })
-    return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page }
-  }).finally(() => writer?.stop())
+  return withHunt({ ...request, runs }, context, (opened) => searchAndMinimize(opened, request, seeds?.first, context))
+}
+
+/** @param firstSeed that of `--seeds` */
+const searchAndMinimize = async (
+  opened: OpenedHunt,
+  request: SingleHuntRequest,
+  firstSeed: number | undefined,
+  context: CommandContext,
+): Promise<HuntReport> => {
+  const { hunt, catalog, backend, store, executor, queue, known, excuse, minimize, printLine, signal } = opened
+  const { level, budgetMs, isBudgetOpen, maxRuns, shrinkMs, isApplication, replicaAdvice } = opened
+  const { shard, onPage, parameters } = request
+  const { seed = firstSeed, expect } = parameters
+  const { warn } = context
+  const running = { executor, printLine, signal }
+  const limits = { level, budgetMs, isBudgetOpen, maxRuns }
+  const onChange = (): Promise<void> => writer.refresh()
+  const campaign = request.all
+    ? new Campaign({ ...running, catalog, excuse, minimize, shrinkMs, hasWorkers: !!queue, onChange })
+    : undefined
+  request.onStart?.()
+  const choosing = { level, isTimeLimitOpen: parameters.timeLimitS === undefined, hasFixedSeeds: !!request.seeds }
+  const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
+  const remembers = request.remembers && (seed ?? expect) === undefined
+  const memory = remembers
+    ? new HuntMemory({ ...running, hunt, catalog, store, choosing, shard, excuses, warn })
+    : undefined
+  const chooser =
+    (await memory?.open()) ??
+    createChooser(hunt, { nextSeed: seed ?? 1 }, catalog, { ...choosing, ...restrictToShard(shard) })
+  const coverage = new Coverage()
+  const status = new HuntStatus({ ...limits, chooser, coverage, jobs: executor.backlog(backend) })
+  const hasStatusLine = context.progress?.showSearch(() => status.describe())
+  const command = formatHuntCommand(hunt, request)
+  using writer = new HuntPageWriter({ hunt, catalog, store, queue, command, coverage, chooser, campaign, onPage, warn })
+  await writer.refresh()
+  let printedAt = monotonicMs()
+  const hunted = await runHunt({
+    ...running,
+    ...limits,
+    backend,
+    excuse,
+    chooser,
+    coverage,
+    campaign,
+    expect,
+    earlier: memory?.earlier,
+    onChoice: (chosen) => {
+      status.chosen = chosen
+    },
+    onViolation: (violation) => writer.addViolation(violation),
+    onProgress: () => {
+      // A queue has its own deadline, which must give way to the least search as well.
+      if (isBudgetOpen && level === undefined)
+        queue?.withdrawAfter(chooser.isBelowLeast!() ? Infinity : budgetMs - coverage.tookMs)
+      if (hasStatusLine || monotonicMs() - printedAt < PROGRESS_MS) return
+      printedAt = monotonicMs()
+      printLine([describeCounts(coverage), ...status.describeRest()].join('; '))
+    },
+  })
+  for (const cost of [opened.trialCost, ...(memory?.costs ?? [])]) hunted.coverage.addStarts(cost)
+  const summary = await examineValidHunt(hunted, opened)
+  memory?.close(hunted.coverage.hasEnded && summary.outcome === 'valid')
+  if (hunted.violation && !campaign) await writer.refresh()
+  const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
+  const page = await writer.finish({ ...hunted, summary, minimized })
+  return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page }
 }
 
 /**
@@ -132,15 +149,15 @@ const examineValidHunt = async (
 /** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */
 const minimizeFound = async (
   { coverage, violation }: HuntResult,
-  opened: OpenedHunt,
+  { queue, shrinkMs, minimize }: OpenedHunt,
   { onMinimize, progress, warn }: CommandContext,
 ): Promise<MinimizedFinding | undefined> => {
-  opened.queue?.withdrawAfter(opened.shrinkMs)
+  queue?.withdrawAfter(shrinkMs)
   if (violation === undefined) return undefined
   onMinimize?.(violation)
   progress?.showSearch((step) => `minimizing${step ? `; ${step}` : ''}`)
   const effort = { runs: coverage.runs.length, tookMs: coverage.tookMs }
-  return opened.minimize(violation, effort, opened.shrinkMs).catch((error: unknown) => {
+  return minimize(violation, effort, shrinkMs).catch((error: unknown) => {
     if (classifyError(error).code === 'bug') throw error
     warn(`seed ${violation.run.seed} shows ${violation.anomaly.summary}, but ${messageOf(error)}`)
     return undefined
