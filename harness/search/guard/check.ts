@@ -6,6 +6,7 @@
  * request, each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end,
  * variants of the plan (`evidence.ts`) and a short hunt must give evidence instead, or the result is unknown.
  */
+
 import type { Cause } from '../../../checkers/core/cause.ts'
 import type { FindingPlan, FindingState } from '../../../results/contracts/finding.ts'
 import { isSuspicious, listErrorReasons, type Reason } from '../../../results/contracts/outcome.ts'
@@ -15,6 +16,8 @@ import { pluralize } from '../../../results/report/text.ts'
 import { backends } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import { faultNames, readRequestPlan } from '../../run/schedule/built-in.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
@@ -83,7 +86,7 @@ export const breaksRule = ({ verdict }: RunResult, rule: PlannedFinding['rule'])
 /** @example 'shop broke the invariant "…": duplicated with request:lose-answer at "POST charges HTTP"' */
 export const describeViolation = (result: RunResult): string => {
   const faults = result.run?.schedule.episodes.map(({ fault, plan }) => {
-    const words = Object(plan).request?.split(' ').slice(0, 3).join(' ')
+    const words = readRequestPlan(plan).request?.split(' ').slice(0, 3).join(' ')
     return words ? `${fault} at "${words}"` : fault
   })
   return `${describeResult(result)}: ${result.verdict.anomalies[0]?.type} with ${[...new Set(faults)].join(', ') || 'no fault'}`
@@ -101,16 +104,15 @@ const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
 /** Says why no search of single faults could show that this finding is fixed. Undefined if one can. */
 export const whyNoProof = (finding: PlannedFinding): string | undefined => {
   const { run, episodes, target } = finding
-  const isSearched = (fault: string) =>
-    target.catalog.faults.get(fault)?.listPoints || target.catalog.faults.get(fault)?.effects?.slows
-  const other = episodes.find(({ fault }) => !isSearched(fault))
+  const isSearched = (fault: Fault | undefined) => fault?.listPoints ?? fault?.effects?.slows
+  const other = episodes.find(({ fault }) => !isSearched(target.catalog.faults.get(fault)))
   const reasons = [
     whyNoSearch(finding),
     other && `the fault ${other.fault} can act at any instant`,
-    (episodes.length > 1 || Object(episodes[0]?.plan).times) && 'it needs several faults',
+    (episodes.length > 1 || readRequestPlan(episodes[0]?.plan).times !== undefined) && 'it needs several faults',
     dependsOnTimeOfDay(run) && 'it depends on the time of day',
   ]
-  return reasons.find(Boolean)
+  return reasons.find((reason) => typeof reason === 'string')
 }
 
 /** @param exact the result of `finding.run` */
@@ -262,14 +264,16 @@ class FindingSearch {
    * its retry.
    */
   private failsHandling([first, second]: readonly PlannedEpisode[]): boolean {
-    const [one, other] = [Object(first!.plan), Object((second ?? first)!.plan)]
+    const [one, other] = [readRequestPlan(first!.plan), readRequestPlan((second ?? first)!.plan)]
     if (one.times || other.times || (second && !SECOND_FAULTS.includes(second.fault))) return false
     return this.finding.episodes.some(({ fault, plan }, nth) => {
-      const { from, to, request } = Object(plan)
+      const { from, to, request } = readRequestPlan(plan)
       const isOnLink = request && [one, other].every((end) => end.from === from && end.to === to)
       const hasHit = this.exact.activity?.effectiveEpisodes?.includes(nth) ?? this.exact.verdict.outcome === 'valid'
       return (
-        fault === first!.fault && isOnLink && (hasHit ? one.request.startsWith(request) : one.request === other.request)
+        fault === first!.fault &&
+        isOnLink &&
+        (hasHit ? one.request?.startsWith(request) : one.request === other.request)
       )
     })
   }
@@ -296,7 +300,7 @@ class FindingSearch {
     const relatives = recordsEvents ? await this.executeAll(listRelatives(this.plan, this.hunt, target.catalog)) : []
     const faultedBefore = this.faultedRuns
     // Slow links make calls overlap, wherever their race now lies.
-    const slowing = new Knowledge(this.hunt, target.catalog).mayPlace('slow') ? ['slow'] : []
+    const slowing = [faultNames.slowLinks].filter((name) => new Knowledge(this.hunt, target.catalog).mayPlace(name))
     const hunt = { ...this.hunt, faults: [...new Set([...episodes.map(({ fault }) => fault), ...slowing])] }
     const chooser = createChooser(hunt, { nextSeed: this.plan.seed }, target.catalog, { isTimeLimitOpen: true })
     let runs = 0

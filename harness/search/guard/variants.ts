@@ -1,10 +1,12 @@
 /** The runs with which a finding is looked for when its exact plan no longer shows it. */
+
 import { type RunRecord, runSpec } from '../../../results/contracts/run.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
+import { readRequestPlan, withRequestPlan } from '../../run/schedule/built-in.ts'
 import { type Hunt, hasPerformanceGoals } from '../hunt/draw.ts'
 import { findSetupCalls, roundToTenthMs } from '../minimize/reductions.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
@@ -41,8 +43,8 @@ export const stretch = (run: RunRecord, wanted: number): RunRecord => {
  */
 export const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
   const repeat = (episode: PlannedEpisode): PlannedEpisode => {
-    const plan = Object(episode.plan)
-    return plan.times ? { ...episode, plan: { ...plan, times: Math.min(1000, 10 * plan.times) } } : episode
+    const { times } = readRequestPlan(episode.plan)
+    return times ? withRequestPlan(episode, { times: Math.min(1000, 10 * times) }) : episode
   }
   const episodes = schedule.episodes.map(repeat)
   return { ...run, timeLimitS: run.timeLimitS + MORE_LOAD_S, schedule: { ...schedule, episodes } }

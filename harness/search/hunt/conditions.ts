@@ -1,6 +1,9 @@
 /** The conditions under which a short run can take place. None of them stops a node. */
+
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { random } from '../../base/random.ts'
+import { builtIn, type PlannedFault } from '../../run/schedule/built-in.ts'
+import { retarget } from '../../run/schedule/targets.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from './knowledge.ts'
 
@@ -9,9 +12,9 @@ type Condition = (run: RunRecord, knowledge: Knowledge) => Partial<RunRecord> | 
 
 const DAY_S = 86_400
 
-const withFault = ({ timeLimitS, schedule }: RunRecord, knowledge: Knowledge, fault: string, plan: object, at = 0) =>
-  knowledge.mayPlace(fault)
-    ? { schedule: { ...schedule, episodes: [{ at, for: timeLimitS - at - 0.1, fault, plan: { ...plan } }] } }
+const withFault = ({ timeLimitS, schedule }: RunRecord, knowledge: Knowledge, planned: PlannedFault, at = 0) =>
+  knowledge.mayPlace(planned.fault)
+    ? { schedule: { ...schedule, episodes: [{ at, for: timeLimitS - at - 0.1, ...planned }] } }
     : undefined
 
 const keepMembers = ({ members }: RunRecord, test: (node: string) => boolean | undefined): readonly string[] =>
@@ -20,15 +23,15 @@ const keepMembers = ({ members }: RunRecord, test: (node: string) => boolean | u
 /** Calls take almost no virtual time, so they seldom overlap on fast links. */
 const slowLinks: Condition = (run, knowledge) => {
   const ms = run.seed % 2 === 1 ? 15 : 30
-  const plan = { links: { of: 'all', with: 'all' }, ms, jitterMs: ms }
-  return knowledge.policy.keepsSpeed ? undefined : withFault(run, knowledge, 'slow', plan)
+  const slow = builtIn.slowLinks({ links: { of: 'all', with: 'all' }, ms, jitterMs: ms })
+  return knowledge.policy.keepsSpeed ? undefined : withFault(run, knowledge, slow)
 }
 
 /** A database holds its locks while it waits for the disk, so this finds races within one statement. */
 const slowDisks: Condition = (run, knowledge) => {
   const targets = keepMembers(run, (node) => knowledge.syncingNodes.has(node))
   if (targets.length === 0 || knowledge.policy.keepsSpeed) return undefined
-  return withFault(run, knowledge, 'disk-slow', { targets, bytesPerSecond: 262_144 })
+  return withFault(run, knowledge, builtIn.slowDisks(targets, 262_144))
 }
 
 /** A data race needs a second call to arrive during a pause, so the rate is high. */
@@ -37,11 +40,12 @@ const preemption: Condition = (run, knowledge) => {
   const own = keepMembers(run, (node) => threadedNodes.get(node))
   const targets = own.length > 0 ? own : keepMembers(run, (node) => threadedNodes.has(node))
   const chance = random(run.seed).fork('races')
-  const plan = { ...Object(catalog.faults.get('preempt')!.plan(buildTopology(system, run.nodes), chance, 0)), targets }
+  const fault = 'preempt'
+  const plan = retarget(catalog.faults.get(fault)!.plan(buildTopology(system, run.nodes), chance, 0), targets)
   const { rate = 100, placement = chance.pick(['spread', 'together'] as const) } = hunt
   const at = run.timeLimitS * (policy.calmShare ?? 0)
   const timeLimitS = at + run.timeLimitS / 2
-  const paused = targets.length > 0 ? withFault({ ...run, timeLimitS }, knowledge, 'preempt', plan, at) : undefined
+  const paused = targets.length > 0 ? withFault({ ...run, timeLimitS }, knowledge, { fault, plan }, at) : undefined
   return paused && { ...paused, rate, placement, timeLimitS }
 }
 

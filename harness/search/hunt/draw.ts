@@ -23,6 +23,7 @@ import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun } from '../../run/plan.ts'
 import type { ParsedParameters } from '../../run/request.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
 import { generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { choosePolicy } from '../policy/choose.ts'
@@ -78,9 +79,8 @@ export const possibleFaults = (
   if (system.membership === undefined) for (const name of ['membership', 'spare']) abilities.delete(name)
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
   const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
-  return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
-    // A crash at a system call cuts the power, too.
-    const isSpared = name === 'syscall:crash' && withoutFaults.includes('lose-unsynced')
+  return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed, effects }]: [string, Fault]) => {
+    const isSpared = effects?.powerFailure !== undefined && withoutFaults.includes(faultNames.powerFailure)
     const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
     const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name) && !isSpared
     return isWanted && needs.every((need) => abilities.has(need)) ? [name] : []

@@ -1,9 +1,11 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
+
 import { DURABILITY } from '../../../checkers/run/durability.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { System } from '../../plugin/system.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { buildRunTopology } from '../../run/schedule/topology.ts'
 import { choosePolicy } from '../policy/choose.ts'
@@ -41,7 +43,7 @@ export class Knowledge {
     this.policy = choosePolicy(given, catalog)
     const topology = buildRunTopology(this.system, { nodes: this.system.sizes.default, ...given })
     this.canInferLeader =
-      Boolean(this.policy.seeksFailovers && topology.canInferLeader) && this.mayPlace('lose-unsynced')
+      Boolean(this.policy.seeksFailovers && topology.canInferLeader) && this.mayPlace(faultNames.powerFailure)
   }
 
   /** The hunt with what is known now. Until a run has shown otherwise, replicas are taken to have a leader. */

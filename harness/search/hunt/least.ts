@@ -6,6 +6,7 @@
  * - Otherwise, unless the user names faults, the usual ones must hit the system, as far as the hunt can inject them.
  *   The same holds with level 0, in the simulation, and where level 1 has no fault. A policy may also ask for both.
  */
+
 import type { UsedExcuse } from '../../../checkers/core/excuses.ts'
 import { DURABILITY } from '../../../checkers/run/durability.ts'
 import { testsHosts } from '../../../results/contracts/backends.ts'
@@ -13,6 +14,8 @@ import type { Reason } from '../../../results/contracts/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { isQuick } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
+import { findEffects } from '../../run/schedule/effects.ts'
 import type { SweepCoverage } from '../loop/levels.ts'
 import type { Level } from '../sweep/agenda.ts'
 import type { Sweep } from '../sweep/sweep.ts'
@@ -25,7 +28,7 @@ import type { ChosenRun } from './scheduler.ts'
 export type HuntLevel = 0 | Level
 
 /** Besides these, any one fault of the clocks is usual. */
-const USUAL_FAULTS = ['partition', 'kill', 'pause']
+const USUAL_FAULTS = [faultNames.partition, faultNames.kill, faultNames.pause]
 /** The hunt gives up on the missing faults after this many full runs in a row without one of them. */
 const PATIENCE = { planned: 6, drawn: 50 }
 /** Runs that are drawn are cheap, and mostly bring the usual faults by chance. One of this many is kept to them. */
@@ -141,8 +144,10 @@ export class LeastSearch {
       this.hasFullRun ||= !isSmall
       for (const fault of Object.keys(activity?.faults ?? {})) this.hit.add(fault)
       // In a store that syncs everything, only a crash at a sync can lose unsynced data.
-      const plans = activity?.effectiveEpisodes?.map((nth) => run.schedule.episodes[nth]?.plan) ?? []
-      if (plans.some((plan) => (plan as { keeps?: object } | undefined)?.keeps)) this.hit.add('lose-unsynced')
+      for (const { fault, plan } of activity?.effectiveEpisodes?.flatMap((nth) => run.schedule.episodes[nth] ?? []) ??
+        [])
+        if (findEffects(this.knowledge.catalog.faults.get(fault)!, plan).powerFailure === 'certain')
+          this.hit.add(faultNames.powerFailure)
     }
     if (this.listMissing().length < before) this.vainRuns = 0
     else if (!isSmall && !this.isSearching(this.leastLevel)) this.vainRuns++

@@ -1,11 +1,13 @@
 /** The patterns of overlapping faults for hunts in the simulation. */
+
 import { appendTo } from '../../../checkers/core/maps.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
+import { builtIn, faultNames } from '../../run/schedule/built-in.ts'
 import type { ScheduleRequest } from '../../run/schedule/generate.ts'
-import { minorityOf, retarget } from '../../run/schedule/targets.ts'
+import { minorityOf, retarget, type Targets } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 
 export interface PatternRequest extends ScheduleRequest {
@@ -26,7 +28,6 @@ const pickFault = (names: readonly string[], { faults, areFaultsEven }: PatternR
   pickWeighted(names, (name) => (areFaultsEven ? 1 : (faults.get(name)!.weight ?? 1)), chance)
 
 const STALL = 'disk-stall'
-export const POWER_FAILURE = 'lose-unsynced'
 
 /** Builds a schedule from episodes that target chosen nodes. */
 class ScheduleBuilder {
@@ -55,8 +56,8 @@ class ScheduleBuilder {
     if (this.degradingFaults.length === 0) return this.stopFaults
     const group = this.chance.pick(this.degradingFaults)
     this.add(group, from, lengthS, victims, true)
-    const takesData = group.includes(STALL) && this.stopFaults.includes(POWER_FAILURE)
-    return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.stopFaults
+    const takesData = group.includes(STALL) && this.stopFaults.includes(faultNames.powerFailure)
+    return takesData && this.chance.int(1, 3) > 1 ? [faultNames.powerFailure] : this.stopFaults
   }
 
   /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
@@ -126,7 +127,7 @@ const AROUND_S = 0.3
  * If n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
 const relays: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
-  const ways = ['partition', 'pause', 'kill'].filter((name) => faults.has(name))
+  const ways = [faultNames.partition, faultNames.pause, faultNames.kill].filter((name) => faults.has(name))
   const names = drawReplicas(topology, chance)
   let away: readonly string[] = []
   for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS;) {
@@ -135,7 +136,7 @@ const relays: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
     const awayS = drawLogUniform(UNAVAILABLE_S, chance)
     if (ways.length > 0 && away.length > 0) {
       const way = chance.pick(ways)
-      builder.addPlanned(way, at, awayS, { ...(way === 'partition' && { shape: 'isolate' }), targets: away })
+      builder.addPlanned(way, at, awayS, way === faultNames.partition ? builtIn.isolate(away).plan : { targets: away })
     }
     const isPrimary = topology.hasPrimaries && chance.int(0, 1) === 0
     const crossing = isPrimary ? 'primary' : [present[0] ?? away[0] ?? names[0]!]
@@ -159,11 +160,16 @@ const MAX_FLICKERS = 4
  * all nodes restart first, so that the links fail while they reconnect.
  */
 const flickers: Pattern = (builder, { faults, topology, timeLimitS }, chance) => {
-  const addFlicker = (at: number, lengthS: number, targets: Json): void => {
-    if (faults.has('loss') && chance.int(0, 1) === 0)
-      builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 })
-    else if (faults.has('partition'))
-      builder.addPlanned('partition', at, lengthS, { shape: chance.pick(['mute', 'isolate']), targets })
+  const addFlicker = (at: number, lengthS: number, targets: Targets): void => {
+    if (faults.has(faultNames.loss) && chance.int(0, 1) === 0)
+      builder.addPlanned(faultNames.loss, at, lengthS, builtIn.loss(targets, 60).plan)
+    else if (faults.has(faultNames.partition))
+      builder.addPlanned(
+        faultNames.partition,
+        at,
+        lengthS,
+        builtIn.isolate(targets, chance.pick(['mute', 'isolate'])).plan,
+      )
   }
   for (let at = drawLogUniform(GAP_S, chance); at < timeLimitS; at += drawLogUniform(GAP_S, chance)) {
     const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1

@@ -2,11 +2,13 @@
  * Turns rounds (`deck.ts`) into episodes that wait for events. A fault on the leader lasts until another node leads,
  * and each round begins when the one before it has ended.
  */
+
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { LAST_TARGETS } from '../../run/schedule/aim.ts'
+import { builtIn, faultNames } from '../../run/schedule/built-in.ts'
 import type { ScheduleRequest } from '../../run/schedule/generate.ts'
-import { retarget } from '../../run/schedule/targets.ts'
+import { retarget, type Targets } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { mayActTogether, type Round, type Strike } from './deck.ts'
 import { canInject } from './draw.ts'
@@ -116,7 +118,7 @@ export class RoundSchedule {
     const drawn = faults.get(fault)!.plan(topology, random.fork(fault), 0)
     if (role === undefined) return { fault, plan: drawn }
     const targets = role === 'same' ? same : this.findTargets(role)
-    const plan = fault === 'partition' ? { shape: 'isolate', targets } : retarget(drawn, targets)
-    return { fault, plan: { ...Object(plan), ...fields } }
+    const plan = fault === faultNames.partition ? builtIn.isolate(targets as Targets).plan : retarget(drawn, targets)
+    return { fault, plan: { ...(plan as object), ...fields } }
   }
 }

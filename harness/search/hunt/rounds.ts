@@ -1,10 +1,12 @@
 /** Runs that play one round after another (`deck.ts`). Most bugs of replicated systems lie in a failover. */
+
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { Random } from '../../plugin/random.ts'
 import { planRun } from '../../run/plan.ts'
+import { builtIn } from '../../run/schedule/built-in.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { listRounds, nameRound, type Round } from './deck.ts'
 import { buildHuntTopology, drawRun, findPlannableFaults, hasPerformanceGoals, possibleFaults } from './draw.ts'
@@ -158,7 +160,7 @@ export class RoundPlanner {
 const planLatency = (rounds: readonly PlannedEpisode[], request: RoundsRequest): readonly PlannedEpisode[] => {
   const { faults, failoverS, timeLimitS, random } = request
   const ms = Math.round(1000 * failoverS * random.pick(LATENCIES))
-  const plan = { links: { of: 'all' }, ms, jitterMs: Math.floor(ms / 2), distribution: 'uniform' }
-  const isFree = faults.has('slow') && rounds.every(({ fault }) => fault !== 'slow')
-  return ms >= MIN_LATENCY_MS && isFree ? [{ at: 0, for: timeLimitS, fault: 'slow', plan }] : []
+  const slow = builtIn.slowLinks({ links: { of: 'all' }, ms, jitterMs: Math.floor(ms / 2), distribution: 'uniform' })
+  const isFree = faults.has(slow.fault) && rounds.every(({ fault }) => fault !== slow.fault)
+  return ms >= MIN_LATENCY_MS && isFree ? [{ at: 0, for: timeLimitS, ...slow }] : []
 }

@@ -1,11 +1,13 @@
 /** The schedules of hunts in the simulation: a pattern of faults, a background fault, and faults aimed at messages. */
+
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { MessageTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import { EVENT_NODE, EVENT_PEER } from '../../run/schedule/aim.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
 import { limitEpisodeCounts } from '../../run/schedule/generate.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import { drawLogUniform, drawPattern, type PatternRequest, POWER_FAILURE } from './patterns.ts'
+import { drawLogUniform, drawPattern, type PatternRequest } from './patterns.ts'
 
 export const generateHuntSchedule = (request: PatternRequest): Schedule => {
   const isAllowed = ({ fault, plan }: PlannedEpisode) => !request.faults.get(fault)!.refuses?.(plan, request.topology)
@@ -43,11 +45,13 @@ const drawBackgroundFault = ({ faults, timeLimitS, random }: PatternRequest): re
   return [{ at: 0, for: timeLimitS, fault, plan: BACKGROUND_FAULTS[fault]!(chance) }]
 }
 
+const { kill, partition, pause, powerFailure } = faultNames
+
 /** The faults that can be aimed, each as often as it is to be drawn. */
-const AIMED_FAULTS = [...Array<string>(6).fill(POWER_FAILURE), ...Array<string>(3).fill('partition'), 'pause', 'kill']
+const AIMED_FAULTS = [...Array<string>(6).fill(powerFailure), ...Array<string>(3).fill(partition), pause, kill]
 
 /** The faults that can take the other end of the message away. Healing a kill would also restart the first node. */
-const PEER_FAULTS = ['pause', 'partition']
+const PEER_FAULTS = [pause, partition]
 
 /** How long an episode waits for its event, s. */
 const WINDOW_S = { from: 1, to: 2.5 }
@@ -76,7 +80,7 @@ export const generateEventSchedule = (request: PatternRequest): Schedule | undef
   const timed = generateHuntSchedule({ ...request, kind, faults: rest }).episodes
   // Without a timed fault, a run in which no event happens would have tested nothing.
   if (timed.length === 0) return undefined
-  const selector = drawSelector(fault === POWER_FAILURE, chance)
+  const selector = drawSelector(fault === powerFailure, chance)
   const aimed = drawWindows(timed, timeLimitS, chance).flatMap((window): PlannedEpisode[] => {
     const nth = Math.floor(drawLogUniform({ from: 1, to: MAX_NTH + 1 }, chance))
     const aim = { ...selector, ...(nth > 1 && { nth }) }
@@ -101,7 +105,7 @@ const drawSelector = (needsWrites: boolean, chance: Random): MessageTrigger => {
 
 /** With `hold`, the message that is under way arrives late. With `mute`, it is lost. */
 const drawPlan = (fault: string, targets: string, chance: Random): Json => {
-  if (fault !== 'partition') return { targets }
+  if (fault !== partition) return { targets }
   const ways = [{ hold: true }, { hold: true }, {}, { shape: chance.pick(['mute', 'deaf']) }]
   return { shape: 'isolate', targets, ...chance.pick<object>(ways) }
 }

@@ -96,8 +96,8 @@ export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excu
 }
 
 /**
- * Whether a lone replica may have gone wrong only for the lack of a peer. That can explain anything in a run without faults,
- * and a crash or a silence in any run. It does not excuse wrong answers after a fault, if those before it were right.
+ * Whether a lone replica may have gone wrong only for the lack of a peer. That can explain anything in a run without
+ * faults, and a crash or a silence in any run. It does not excuse a wrong answer that only comes after a fault.
  */
 const mayLackPeer = ({ schedule }: RunRecord, { verdict: { outcome, anomalies, reasons } }: RunResult): boolean =>
   outcome === 'violation'

@@ -3,8 +3,8 @@ import type { Mark } from '../../../results/contracts/hunt-page.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
-import type { ChosenRun } from '../hunt/scheduler.ts'
 import { findLeast } from '../hunt/find-least.ts'
+import type { ChosenRun } from '../hunt/scheduler.ts'
 
 export const LEVELS = [1, 2, 3] as const
 export type Level = (typeof LEVELS)[number]

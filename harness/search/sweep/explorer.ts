@@ -21,6 +21,7 @@ import { planWorkload } from '../../judge/plan-workload.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
+import { faultNames } from '../../run/schedule/built-in.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
@@ -239,7 +240,7 @@ export class Explorer {
       if (recovery?.places.includes(point.place))
         for (const race of listRivalCallRaces(recovery.set, script, point, true, this.sample))
           this.addCase(race, { ...place, rank: rank + PENALTY.background })
-      if (set && !isBackground && this.options.knowledge.mayPlace('kill'))
+      if (set && !isBackground && this.options.knowledge.mayPlace(faultNames.kill))
         for (const race of listRestartRaces(set, script, point, this.topology))
           this.addCase(race, { ...place, rank: rank + PENALTY.secondFault })
       if (script.isBusy && script.episodes.length === 0) this.addCase(holdUnderLoad(script, point), place)
@@ -270,7 +271,7 @@ export class Explorer {
     const isCrashState = this.policy.triesCrashStates && !this.options.sets && isBasic
     const faulted = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
     this.addCase(faulted, place, (seen) => this.followUp(script, seen, place))
-    if (isCrashState && probe.level === 1 && this.options.faults.includes('lose-unsynced'))
+    if (isCrashState && probe.level === 1 && this.options.faults.includes(faultNames.powerFailure))
       this.addCase(writeAfterRecovery(faulted, this.reserve, this.options.sample.operationTimeoutMs), place)
   }
 
@@ -355,7 +356,7 @@ export class Explorer {
     const { faults, sample, knowledge } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     const isNamed = knowledge.hunt.faults !== undefined
-    const keepsPower = knowledge.hunt.withoutFaults?.includes('lose-unsynced') === true
+    const keepsPower = knowledge.hunt.withoutFaults?.includes(faultNames.powerFailure) === true
     const run = { ...recording, topology: this.topology, fromS, untilS, mayLoseWrites, isNamed, keepsPower }
     return faults.flatMap((fault) => {
       const { listPoints, needs } = knowledge.catalog.faults.get(fault)!

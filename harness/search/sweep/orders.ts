@@ -1,7 +1,9 @@
 /** The runs in which other calls go on while one stands at a point. */
+
 import { type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
+import { builtIn } from '../../run/schedule/built-in.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet, SampledRun } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
@@ -103,7 +105,7 @@ export const listRestartRaces = (
   const nodes = new Map(topology.members.map(({ name, role, service = role }) => [service, name]))
   for (const { to } of topology.dependencies ?? []) nodes.delete(to)
   return [...nodes].map(([service, node]) => {
-    const kill = { at: killS, for: 0.1, fault: 'kill', plan: { targets: [node] } }
+    const kill = { at: killS, for: 0.1, ...builtIn.kill([node]) }
     const place = [service, point.fault, point.place].join('\n')
     const label = labelHold(script.calls.at(-1)!.f, point, `${service} restarts`)
     const goal = { unit: 'order of a call and a restart', place, way: `with a restart of ${service}`, label }

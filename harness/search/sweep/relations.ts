@@ -47,7 +47,7 @@ export const isRepeat = (one: PlannedCall, other: PlannedCall): boolean =>
 export const isOrigin = (earlier: PlannedCall, later: PlannedCall): boolean => {
   const id = earlier.choices?.id
   const { after, random = [] } = later.choices ?? {}
-  return id !== undefined && (after === id || random.some((one) => Object(one)[1] === id))
+  return id !== undefined && (after === id || random.some((one) => Array.isArray(one) && one[1] === id))
 }
 
 /** From this score on, two calls probably touch the same thing. */

@@ -1,7 +1,9 @@
 /** The two runs that each crash state of a storage engine gets. */
+
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
 import type { CrashState } from '../../plugin/capabilities/disks.ts'
+import { builtIn } from '../../run/schedule/built-in.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type FaultCase, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
@@ -50,8 +52,7 @@ export const writeAfterRecovery = ({ goal, script }: FaultCase, reserve: readonl
   const startS = findEndOfFaults(script) + timeoutMs / 1000
   const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
   const calls = [...script.calls, ...later.map((call, nth) => toPlannedCall(call, findTime(nth)))]
-  const plan = { targets: 'all', keeps: {} }
-  const failure = { at: findTime(later.length), for: 0.1, fault: 'lose-unsynced', plan }
+  const failure = { at: findTime(later.length), for: 0.1, ...builtIn.powerFailure() }
   return {
     goal: { ...goal, unit: 'recovered state', way: 'with more writes and another power failure' },
     script: { ...script, calls, episodes: [...(kill ? script.episodes.with(-1, kill) : script.episodes), failure] },
