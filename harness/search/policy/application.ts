@@ -13,4 +13,5 @@ export const application: Policy = {
   seeksDataRaces: true,
   leastLevel: 1,
   hasFullRuns: true,
+  confirmsOn: 'docker',
 }

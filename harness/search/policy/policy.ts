@@ -22,7 +22,7 @@ export interface Subject {
 /** Returns where the policy of a subject differs from that of an application, or false if it is of another kind. */
 export type Kind = (subject: Subject) => Partial<Policy> | false
 
-export interface Policy extends Choices, LeastRules, SweepRules, FixRules {}
+export interface Policy extends Choices, LeastRules, SweepRules, FindingRules {}
 
 /** Which runs a hunt chooses. */
 interface Choices {
@@ -81,8 +81,8 @@ interface SweepRules {
   readonly watchesLateTimers?: boolean
 }
 
-/** What earns a finding the word "fixed" (`../guard/check.ts`). */
-interface FixRules {
+/** How a finding is treated, and what earns it the word "fixed" (`../guard/check.ts`). */
+interface FindingRules {
   /** Why no sweep of its calls can prove a fix. */
   readonly whyNoSweep?: string
   /** Whether the whole workload must first work without faults. */
@@ -91,4 +91,8 @@ interface FixRules {
   readonly variesOnlySeed?: boolean
   /** The number of variants that a check executes in any case. Default: as many as the backend affords. */
   readonly leastVariants?: number
+  /** Whether garbage that is read after a disk fault may be a symptom of the same bug (`../guard/causes.ts`). */
+  readonly readsDamagedFiles?: boolean
+  /** Where a finding of virtual time is confirmed in real time (`../minimize/confirmation.ts`). */
+  readonly confirmsOn: 'docker' | 'programs'
 }

@@ -13,4 +13,5 @@ export const program: Kind = ({ spec }) =>
     mayBeStateless: true,
     // A split brain is visible only with clients on both sides, and a program gets too few runs to rely on luck.
     spreadsClients: true,
+    confirmsOn: 'programs',
   }

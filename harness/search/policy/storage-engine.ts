@@ -9,4 +9,5 @@ export const storageEngine: Kind = ({ spec, plan }) =>
     // Values must not repeat, so the calls after a recovery come from the end of the sample.
     reserveS: 0.4,
     triesCrashStates: plan?.checkpoint !== undefined,
+    readsDamagedFiles: true,
   }
