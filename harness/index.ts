@@ -90,6 +90,8 @@ export { codeOf, fieldsOf, fullMessageOf, isRecord } from '../checkers/core/js-v
 /** @internal */
 export { withMistake } from '../checkers/core/mistakes.ts'
 /** @internal */
+export { truncate } from '../checkers/shared/format.ts'
+/** @internal */
 export { programContainerSpec } from './backends/shared/node/spec.ts'
 /** @internal */
 export { bundle } from './base/bundle.ts'

@@ -11,6 +11,7 @@ import { UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { scriptRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
+import { truncate } from '../shared/format.ts'
 
 interface Command {
   readonly send: unknown
@@ -89,10 +90,8 @@ export const findDifference = (found: unknown, expected: unknown, place = 'answe
 
 const MAX_TEXT_LENGTH = 200
 
-const format = (value: unknown): string => {
-  const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing')
-  return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text
-}
+const format = (value: unknown): string =>
+  truncate(typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing'), MAX_TEXT_LENGTH)
 
 const formatAnomaly = (index: number, send: unknown, { place, found, expected }: Difference): Anomaly => ({
   type: 'unexpected-answer',

@@ -12,8 +12,15 @@ export const formatCount = (number: number): string =>
   // The first use of a locale loads its data, which takes 40 ms.
   Number.isSafeInteger(number) ? String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',') : number.toLocaleString('en-US')
 
-/** A time or a duration in ns, as `1.250 s`. */
-export const formatTime = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`
+/** A time or a duration in ns as seconds: `14.203`. */
+export const formatSeconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
+
+/** The same with its unit: `1.250 s`. */
+export const formatTime = (ns: number): string => `${formatSeconds(ns)} s`
+
+/** Replaces the end of a text of more than `max` characters by `…`. */
+export const truncate = (text: string, max: number, kept = max): string =>
+  text.length > max ? `${text.slice(0, kept)}…` : text
 
 /** Joins names; a long list is shortened to its first five and last two. */
 export const abbreviateList = (names: readonly string[]): string =>

@@ -11,8 +11,7 @@ export class BackendCache {
 
   /** Returns the one instance of a class. */
   keep<T extends BackendCacheEntry>(Class: new () => T): T {
-    if (!this.kept.has(Class)) this.kept.set(Class, new Class())
-    return this.kept.get(Class) as T
+    return this.kept.getOrInsertComputed(Class, () => new Class()) as T
   }
 
   /** Whether the last run was misled. It says so once. */

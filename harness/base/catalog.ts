@@ -128,10 +128,8 @@ export const listPlugInNames = (kind: keyof Catalog): readonly string[] =>
 
 const modules = new Map<string, Promise<unknown>>()
 
-const load = async <T>(path: string): Promise<T | undefined> => {
-  if (!modules.has(path)) modules.set(path, importDefault(path))
-  return (await modules.get(path)) as T | undefined
-}
+const load = async <T>(path: string): Promise<T | undefined> =>
+  (await modules.getOrInsertComputed(path, importDefault)) as T | undefined
 
 /**
  * Caches the files of the built-in plug-ins. Without the cache, scanning the folders would take longer than checking a
@@ -139,10 +137,8 @@ const load = async <T>(path: string): Promise<T | undefined> => {
  */
 const ownFiles = new Map<keyof Catalog, ReturnType<typeof scan>>()
 
-const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> => {
-  if (!ownFiles.has(kind)) ownFiles.set(kind, filesOf(kind, root))
-  return ownFiles.get(kind)!
-}
+const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> =>
+  ownFiles.getOrInsertComputed(kind, () => filesOf(kind, root))
 
 const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => {
   const files = folders[kind].flatMap((folder) => scan(join(from, folder)))

@@ -170,8 +170,7 @@ class ServiceAccess {
       this.refusedSince.delete(node)
       return false
     }
-    const since = this.refusedSince.get(node) ?? monotonicMs()
-    this.refusedSince.set(node, since)
+    const since = this.refusedSince.getOrInsertComputed(node, monotonicMs)
     return monotonicMs() - since > LOGIN_GRACE_MS
   }
 

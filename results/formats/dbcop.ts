@@ -7,7 +7,7 @@ import type { Key } from '../../checkers/core/history/history.ts'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { BinaryReader } from './binary.ts'
 import { toExactValue } from './edn-numbers.ts'
-import { excerpt, type HistoryFormat, truncate } from './format.ts'
+import { excerpt, type HistoryFormat } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
 import { addSessions, type RegisterAccess, type Sessions, type Transaction, zeroAsNull } from './sessions.ts'
@@ -70,7 +70,7 @@ const readBincode = (reader: BinaryReader): Sessions => {
 
 const readJson = (text: string, name: string): Sessions => {
   const wrong = (place: string, found: unknown, expected: string): FormatError =>
-    new FormatError(`${name}: ${place}: found ${truncate(JSON.stringify(found) ?? 'nothing')}: expected ${expected}`)
+    new FormatError(`${name}: ${place}: found ${excerpt(found)}: expected ${expected}`)
   const list = <T>(value: unknown, place: string, read: (one: unknown, place: string) => T): T[] => {
     if (!Array.isArray(value)) throw wrong(place, value, 'a list')
     return value.map((one, nth) => read(one, `${place}[${nth}]`))

@@ -10,7 +10,7 @@ import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { withFileError } from '../store.ts'
 import { decodeText } from '../utf8.ts'
 import { type FolderFormat, readWholeFile } from './folder-format.ts'
-import { type RawEvent, truncate } from './format.ts'
+import { excerpt, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { parseExactJson } from './rounded-numbers.ts'
 
@@ -71,7 +71,7 @@ const readObjects = (path: string): Found[] => {
       line += text.split('\n').length - 1
       if (text.trim() === '') return []
       if (text.startsWith('{')) return [{ place, fields: withoutEmptyFields(parseExactJson(text, place)) as Fields }]
-      throw new FormatError(`${place}: found ${truncate(JSON.stringify(text))}: expected an object`)
+      throw new FormatError(`${place}: found ${excerpt(text)}: expected an object`)
     })
 }
 
@@ -94,9 +94,7 @@ const readOperation = ({ place, fields }: Found): Operation => {
   const integer = (name: string, most = Number.MAX_SAFE_INTEGER): number => {
     const value = fields[name] ?? 0
     if (Number.isInteger(value) && Number(value) >= 0 && Number(value) <= most) return Number(value)
-    throw new FormatError(
-      `${place}: ${name} is ${truncate(JSON.stringify(value))}: expected an integer from 0 to ${most}`,
-    )
+    throw new FormatError(`${place}: ${name} is ${excerpt(value)}: expected an integer from 0 to ${most}`)
   }
   const [stream, from, to] = [integer('ClientId', 2 ** 30), integer('Call'), integer('Return')]
   const request = fieldsOf(fields.Input)

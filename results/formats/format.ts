@@ -2,7 +2,9 @@
  * The interface of a history format. A format reads bytes from a source and passes each event to a sink, with its line
  * number. Errors are one line: the file, the location, what was found and what was expected.
  */
+
 import type { EventInput, Process } from '../../checkers/core/history/history.ts'
+import { truncate } from '../../checkers/shared/format.ts'
 import type { ByteSource } from './source.ts'
 
 /** The names of the formats. */
@@ -84,8 +86,5 @@ export interface EventSink {
   forgetRealTime(): void
 }
 
-/** Quotes untrusted text for an error message, truncated and on one line. */
-export const excerpt = (text: string): string => truncate(JSON.stringify(text))
-
-/** Truncates single-line text for an error message. */
-export const truncate = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}…`)
+/** Quotes an untrusted value for an error message, truncated and on one line. */
+export const excerpt = (value: unknown): string => truncate(JSON.stringify(value) ?? 'nothing', 60, 57)

@@ -4,7 +4,7 @@
  */
 import type { Key, OpType, Process } from '../../checkers/core/history/history.ts'
 import { keyNames } from '../../checkers/shared/key-names.ts'
-import { type RawEvent, truncate } from './format.ts'
+import { excerpt, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
 
 /** The fields that readers use. Absent fields are undefined. */
@@ -124,7 +124,7 @@ const tupleOf = (value: unknown): readonly [Key, unknown] | undefined => {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, TUPLE)) return undefined
   const pair = splitKeyValue((value as Record<string, unknown>)[TUPLE])
   if (pair !== undefined) return pair
-  throw new FormatError(`${truncate(JSON.stringify(value))}: expected a key and a value`)
+  throw new FormatError(`${excerpt(value)}: expected a key and a value`)
 }
 
 /** Whether a value could be a `jepsen.independent` tuple, which prints as a plain vector. The key may have any type. */
@@ -140,5 +140,5 @@ export const fieldError = (field: string, found: unknown, expected: string): For
   new FormatError(
     found === undefined || found === null
       ? `no field "${field}": expected ${expected}`
-      : `field "${field}" is ${truncate(JSON.stringify(found))}: expected ${expected}`,
+      : `field "${field}" is ${excerpt(found)}: expected ${expected}`,
   )

@@ -2,8 +2,8 @@
  * Rejects valid JSON that checkers cannot handle. Beyond 2^53, two different numbers may parse as equal, which would
  * give a wrong verdict. Deep nesting overflows the stack.
  */
+import { truncate } from '../../checkers/shared/format.ts'
 import { repairPrimitiveConversion } from './convertible.ts'
-import { truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import type { EventFields } from './jepsen.ts'
 
@@ -20,7 +20,7 @@ export const refuseRoundedNumbers = <T>(values: T, text: string): T => {
     for (const [number, whole, fraction] of text.replaceAll(STRING, '""').matchAll(LARGE))
       if (String(Number(whole)) !== whole || (Number(fraction ?? 0) > 0 && isLarge(Number(whole))))
         throw new FormatError(
-          `the number ${truncate(number)} is beyond 2^53, where numbers are not kept apart: expected a string`,
+          `the number ${truncate(number, 60, 57)} is beyond 2^53, where numbers are not kept apart: expected a string`,
         )
   return values
 }

@@ -2,7 +2,9 @@
  * A buffer over a file that is read in chunks. It holds the unconsumed bytes and tracks the line number. A zero
  * sentinel always follows the last byte, so scanners need no bounds checks.
  */
+
 import { isUtf8 } from 'node:buffer'
+import { truncate } from '../../checkers/shared/format.ts'
 import { createDecoder, NOT_UTF8 } from '../utf8.ts'
 import { FormatError } from './format-error.ts'
 
@@ -103,8 +105,7 @@ export class ByteSource {
   /** Quotes the text at an offset for an error message. */
   excerptAt(offset: number): string {
     if (offset >= this.end) return 'the end of the file'
-    const text = this.text(offset, Math.min(this.end, offset + 80))
-    return JSON.stringify(text.length <= 40 ? text : `${text.slice(0, 37)}…`)
+    return JSON.stringify(truncate(this.text(offset, Math.min(this.end, offset + 80)), 40, 37))
   }
 
   text(from: number, to: number): string {

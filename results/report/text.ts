@@ -3,7 +3,7 @@
  * always one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text.
  * It is not HTML-escaped: pages must insert it as text.
  */
-import { formatCount } from '../../checkers/shared/format.ts'
+import { formatCount, formatSeconds } from '../../checkers/shared/format.ts'
 
 /**
  * Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size.
@@ -28,7 +28,7 @@ export const dropCutWord = (kept: string, rest: string): string =>
 /** Returns the number of leading spaces, up to 40. */
 export const countLeadingSpaces = (text: string): number => /^ {0,40}/.exec(text)![0].length
 
-export { formatCount }
+export { formatCount, formatSeconds }
 
 /** `1 fault`, `6 faults`, `no faults`. */
 export const pluralize = (n: number, noun: string, plural = `${noun}s`): string =>
@@ -41,9 +41,6 @@ export const formatRate = (n: number): string =>
 /** Keeps the first lines of a list, and counts the others in one more line: `and 3 more faults`. */
 export const keepFirstLines = (lines: readonly string[], max: number, noun: string): readonly string[] =>
   lines.length <= max ? lines : [...lines.slice(0, max), `and ${pluralize(lines.length - max, `more ${noun}`)}`]
-
-/** Nanoseconds since the run began as seconds: `14.203`. */
-export const formatSeconds = (ns: number, digits = 3): string => (ns / 1e9).toFixed(digits)
 
 /** A duration in ms with three significant digits and its unit: `0.87 ms`, `12.4 ms`, `5.00 s`. */
 export const formatDuration = (ms: number): string => {

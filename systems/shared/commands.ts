@@ -21,8 +21,7 @@ export const createCommandClient = (
   connection: { close(): unknown },
   send: (command: Json, signal: AbortSignal) => Promise<Json>,
 ): Client<CommandCall> => {
-  const answers = savedAnswers.get(cluster) ?? new Map<string, Json>()
-  savedAnswers.set(cluster, answers)
+  const answers = savedAnswers.getOrInsertComputed(cluster, () => new Map())
   return createClient(
     connection,
     async ({ value }, signal) => {

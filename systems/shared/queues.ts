@@ -51,8 +51,7 @@ const confirmEmpty = (cluster: Cluster, count: number): null => {
     heldSince.delete(cluster)
     return null
   }
-  const since = heldSince.get(cluster) ?? monotonicMs()
-  heldSince.set(cluster, since)
+  const since = heldSince.getOrInsertComputed(cluster, monotonicMs)
   if (monotonicMs() - since > HELD_LIMIT_MS) return null
   throw new Error(`messages that clients have received and not acknowledged: ${count}`)
 }

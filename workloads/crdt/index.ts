@@ -6,7 +6,6 @@
  * object to detect lost updates.
  */
 
-import { appendTo } from '../../checkers/core/maps.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { crdtDefinitions } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
 import { createStrongEventualChecker } from '../../checkers/weak-consistency/strong-eventual/index.ts'
@@ -77,7 +76,7 @@ export default defineWorkload({
     return {
       generator,
       observe: ({ type, f, key, value }) => {
-        if (type === 'ok' && f !== 'read') appendTo(acknowledged, key, value.id)
+        if (type === 'ok' && f !== 'read') acknowledged.getOrInsert(key, []).push(value.id)
       },
       final: later(
         settleNs,

@@ -103,15 +103,13 @@ class OverwrittenValues {
   observe(event: HistoryEvent<RegisterCall>): void {
     const { type, process, key } = event
     const scope = this.order === 'session' ? `${process} ${key}` : String(key)
-    const known = this.known.get(scope) ?? new Set()
-    this.known.set(scope, known)
+    const known = this.known.getOrInsertComputed(scope, () => new Set())
     if (type === 'invoke') this.replacing.set(process, event.f === 'read' ? [] : [...known])
     if (type === 'fail' && event.f === 'cas' && event.value.length === 3) known.add(event.value[2])
     if (type !== 'ok') return
     const value = event.f === 'cas' ? event.value[1] : event.value
     if (event.f !== 'read') {
-      const overwritten = this.overwrittenByKey.get(key) ?? new Set<unknown>([null])
-      this.overwrittenByKey.set(key, overwritten)
+      const overwritten = this.overwrittenByKey.getOrInsertComputed(key, () => new Set([null]))
       for (const earlier of this.replacing.get(process) ?? []) {
         overwritten.add(earlier)
         known.delete(earlier)

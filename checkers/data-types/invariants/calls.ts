@@ -7,6 +7,7 @@ import type { Checker, Situation } from '../../core/checker.ts'
 import { type Call, History, type Operation } from '../../core/history/history.ts'
 import { fieldsOf } from '../../core/js-values.ts'
 import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
+import { truncate } from '../../shared/format.ts'
 
 /** One call of an action, as an invariant sees it. */
 export interface ActionCall<Input = unknown, Result = unknown> {
@@ -107,10 +108,7 @@ export const asInvariant = (name: string, situation: Situation, check: Checker):
 
 const MAX_QUOTE = 200
 
-export const quoteValue = (value: unknown): string => {
-  const text = JSON.stringify(value) ?? 'nothing'
-  return text.length > MAX_QUOTE ? `${text.slice(0, MAX_QUOTE)}…` : text
-}
+export const quoteValue = (value: unknown): string => truncate(JSON.stringify(value) ?? 'nothing', MAX_QUOTE)
 
 /** Says why none of these calls succeeded, by quoting the last one. */
 export const explainNoAnswer = (what: string, operations: readonly Operation[]): string => {

@@ -13,6 +13,7 @@ import { TRANSACTION } from '../../core/history/values.ts'
 import { getOwnValue } from '../../core/maps.ts'
 import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
+import { truncate } from '../../shared/format.ts'
 import { filterIndices } from '../../shared/sorting.ts'
 import { type DataType, type EncodedInitialValues, encodeInitialValues, type InitialValues } from './initial.ts'
 
@@ -279,7 +280,4 @@ class TransactionParser {
   }
 }
 
-const formatTruncated = (value: unknown): string => {
-  const text = JSON.stringify(value) ?? 'nothing'
-  return text.length <= 60 ? text : `${text.slice(0, 57)}…`
-}
+const formatTruncated = (value: unknown): string => truncate(JSON.stringify(value) ?? 'nothing', 60, 57)

@@ -1,6 +1,6 @@
 /**
- * Tests which abilities this machine's kernel and engine have. Each trial runs in the agent's container, in separate
- * namespaces, so it leaves nothing on the host. The trials are quick enough to precede every run; `schism doctor` also
+ * Tests which abilities this machine's kernel and engine have. Each probe runs in the agent's container, in separate
+ * namespaces, so it leaves nothing on the host. The probes are quick enough to precede every run; `schism doctor` also
  * tries each fault on a real node (effects.ts).
  */
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
@@ -10,23 +10,23 @@ import { describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { explainMissingAbility } from './advice.ts'
 import type { Agent } from './agent.ts'
 import { type CgroupController, hasController } from './cgroups.ts'
-import { probeClockShiftSupport } from './clocks/trial.ts'
+import { probeClockShiftSupport } from './clocks/probe.ts'
 import { locateDataMount, makeJail } from './disks/jail.ts'
 import { createFileSystem, mountOptions } from './disks/storage.ts'
 import { buildProgramCommand } from './programs.ts'
 
-interface TrialContext {
+interface ProbeContext {
   readonly agent: Agent
   /** Absent for `schism doctor`, which checks only the machine. */
   readonly system?: System
 }
 
 /** Returns true, or the reason why the ability is missing. */
-type Trial = (context: TrialContext) => Promise<true | string>
+type Probe = (context: ProbeContext) => Promise<true | string>
 
-/** Runs each script in a new network namespace. The trial passes if any of them succeeds. */
+/** Runs each script in a new network namespace. The probe passes if any of them succeeds. */
 const tryAnyScript =
-  (scripts: readonly string[], refusal: string, args: readonly string[] = []): Trial =>
+  (scripts: readonly string[], refusal: string, args: readonly string[] = []): Probe =>
   async ({ agent }) => {
     for (const script of scripts) {
       const command = ['sh', '-c', `ip link set lo up && ${script}`, 'sh', ...args]
@@ -54,7 +54,7 @@ const netemOrQueue = tryAnyScript([netem, queue], 'the kernel has neither netem 
 
 const isRealRoot = 'grep -q 4294967295 /proc/self/uid_map'
 
-const trafficTrials = {
+const trafficProbes = {
   partition: tryAnyScript(['nft add table inet schism'], 'nf_tables is missing'),
   loss: tryAnyScript([rule('inet', 'input', 'numgen random mod 10000 < 1 counter drop')], 'nf_tables lacks numgen'),
   duplicate: tryAnyScript(
@@ -75,11 +75,11 @@ const trafficTrials = {
     'the kernel cannot abort connections',
     buildProgramCommand('traffic/try-reset.pl'),
   ),
-} satisfies Partial<Record<Ability, Trial>>
+} satisfies Partial<Record<Ability, Probe>>
 
 /** Tests whether a simulated power failure drops unsynced writes. Returns true, or the reason why it does not work. */
 export const probePowerLossSupport = async (agent: Agent): Promise<true | string> => {
-  const jail = '/tmp/schism-trial'
+  const jail = '/tmp/schism-probe'
   const clean = `umount ${locateDataMount(jail)}; rm -f ${jail}.img`
   try {
     await makeJail(agent, jail)
@@ -111,22 +111,22 @@ const tryJail = async (agent: Agent): Promise<true | string> => {
 }
 
 const tryShellScript =
-  (script: string, refusal: string): Trial =>
+  (script: string, refusal: string): Probe =>
   async ({ agent }) =>
     (await agent.succeeds(['sh', '-c', script])) || refusal
 
 const tryController =
-  (name: CgroupController): Trial =>
+  (name: CgroupController): Probe =>
   async ({ agent }) =>
     (await hasController(agent, name)) || `the engine gives containers no control group for ${name}`
 
-const alwaysAvailable: Trial = async () => true
+const alwaysAvailable: Probe = async () => true
 
-const tryMembership: Trial = async ({ system }) =>
+const tryMembership: Probe = async ({ system }) =>
   system === undefined || system.membership !== undefined ? true : 'schism cannot add or remove nodes of this system'
 
-const trials: Partial<Readonly<Record<Ability, Trial>>> = {
-  ...trafficTrials,
+const probes: Partial<Readonly<Record<Ability, Probe>>> = {
+  ...trafficProbes,
   processes: alwaysAvailable,
   signals: alwaysAvailable,
   // Pausing always works: without a cgroup freezer, schism uses SIGSTOP.
@@ -147,11 +147,11 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
 /** `schism doctor` reports a machine as unusable if it lacks one of these. */
 export const essentialAbilities: readonly Ability[] = ['partition', 'processes', 'freezer']
 
-export const testableAbilities = Object.keys(trials) as readonly Ability[]
+export const testableAbilities = Object.keys(probes) as readonly Ability[]
 
 /** Returns true, or the reason why the ability is missing. */
-export const probeAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
-  trials[ability]?.(context) ?? Promise.resolve('only --backend virtual-time has it')
+export const probeAbility = (ability: Ability, context: ProbeContext): Promise<true | string> =>
+  probes[ability]?.(context) ?? Promise.resolve('only --backend virtual-time has it')
 
 /**
  * Tests the abilities that a run's faults need.
@@ -160,7 +160,7 @@ export const probeAbility = (ability: Ability, context: TrialContext): Promise<t
  */
 export const requireAbilities = async (
   needs: Readonly<Record<string, readonly Ability[]>>,
-  context: TrialContext & { readonly engine: Engine },
+  context: ProbeContext & { readonly engine: Engine },
 ): Promise<void> => {
   const faultByAbility = new Map<Ability, string>()
   for (const [fault, abilities] of Object.entries(needs).toReversed())

@@ -54,7 +54,7 @@ export const createContainerAccess = (parts: AccessParts): ContainerAccess => {
     exec: async (name, argv) => execInNode(findNode(nodes, name), argv),
     requireAbilities: (fault, needs) =>
       inTurn(async () => {
-        // Test each ability only once: some trials leave files in the agent's container, and would fail a second time.
+        // Test each ability only once: some probes leave files in the agent's container, and would fail a second time.
         const untried = needs.filter((need) => !tried.has(need))
         for (const host of hosts) await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) })
         for (const need of untried) tried.add(need)

@@ -80,7 +80,7 @@ const hostConfig = (
   { isRootless, product }: EngineInfo,
 ): Docker.HostConfig => ({
   ...storage,
-  // Omit the device rules on a rootless engine, which may reject them. The ability trials then report what is
+  // Omit the device rules on a rootless engine, which may reject them. The ability probes then report what is
   // unavailable.
   ...(DeviceCgroupRules && !isRootless && { DeviceCgroupRules }),
   PidMode: 'host',

@@ -37,9 +37,7 @@ export const findAbandonedRuns = async (
   for (const key of new Set(resources.map(({ labels }) => toRunKey(labels)))) {
     const runResources = resources.filter(({ labels }) => toRunKey(labels) === key)
     const controller = readControllerLabel(runResources[0]!.labels)
-    // Skip runs without a scope label. They come from older versions of schism, whose agents cannot be identified.
-    const hasScope = labelKeys.scope in runResources[0]!.labels
-    if (hasScope && findLiveness(controller) === 'unknown' && (await isAbandoned(runResources, startMs))) dead.add(key)
+    if (findLiveness(controller) === 'unknown' && (await isAbandoned(runResources, startMs))) dead.add(key)
   }
   return dead
 }

@@ -116,10 +116,7 @@ const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: N
     progress,
   }
   const known = new Map<Engine, Uploads>()
-  return (engine: Engine): Uploads => {
-    if (!known.has(engine)) known.set(engine, new Uploads(engine, request))
-    return known.get(engine)!
-  }
+  return (engine: Engine): Uploads => known.getOrInsertComputed(engine, () => new Uploads(engine, request))
 }
 
 const create = async (

@@ -199,8 +199,7 @@ const createTurns = () => {
   const queues = new Map<string, ReturnType<typeof createSerialQueue>>()
   return (network: string | undefined, leave: () => Promise<unknown>): Promise<unknown> => {
     if (network === undefined) return leave()
-    if (!queues.has(network)) queues.set(network, createSerialQueue())
-    return queues.get(network)!(leave)
+    return queues.getOrInsertComputed(network, createSerialQueue)(leave)
   }
 }
 
@@ -231,7 +230,7 @@ const listContainers = async (engine: Engine): Promise<readonly RemovableResourc
     const isRunning = State === 'running'
     const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, isRunning, remove }
     const image = Labels[labelKeys.disks]
-    // Trust the `disks` label only together with a scope label. Older versions of schism let the tested image set it.
+    // A tested image may set the `disks` label itself. Trust it only among the labels of `createRunLabels`.
     if (!image || !(labelKeys.scope in Labels)) return resource
     // Thaw the file systems before the removal, because a process that writes to a frozen one cannot be killed.
     const isAgent = (other: { Labels: Labels; State: string }): boolean =>

@@ -59,8 +59,7 @@ export class SignalFreezer {
   }
 
   private async stopAll(node: string): Promise<void> {
-    const held = this.frozen.get(node) ?? new Map<number, boolean>()
-    this.frozen.set(node, held)
+    const held = this.frozen.getOrInsertComputed(node, () => new Map())
     for (let round = 0; round < ROUNDS; round++) {
       const processes = await this.kernel.list(node)
       for (const { pid, isStopped } of processes) if (!held.has(pid)) held.set(pid, !isStopped)

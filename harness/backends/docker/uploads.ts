@@ -99,8 +99,7 @@ export class Uploads {
       return files
     }
     const key = JSON.stringify([from, isWritable])
-    if (!this.listed.has(key)) this.listed.set(key, list())
-    return this.listed.get(key)!
+    return this.listed.getOrInsertComputed(key, () => list())
   }
 
   private async mount(entries: readonly ArchiveEntry[], to: string, isWritable: boolean): Promise<MountSettings> {

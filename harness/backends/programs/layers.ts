@@ -59,12 +59,12 @@ const findWay = (plan: LayerPlan): (typeof WAYS)[number] | undefined => {
   const obstacles = [...listMountPoints(), plan.store]
   if (plan.folders.some((folder) => obstacles.some((path) => isInside(folder, path)))) return undefined
   return WAYS.find((way, nth) => {
-    const [command, ...words] = createOverlays({ ...plan, argv: ['true'] }, way).prepare(`.trial-${nth}`).argv
+    const [command, ...words] = createOverlays({ ...plan, argv: ['true'] }, way).prepare(`.probe-${nth}`).argv
     return spawnSync(command!, words, { stdio: 'ignore' }).status === 0
   })
 }
 
-/** What the trials have found, by the user's folders. */
+/** What the probes have found, by the user's folders. */
 const knownWays = new Map<string, ReturnType<typeof findWay>>()
 
 /** @param store a folder that is removed after the run */

@@ -17,7 +17,7 @@ import type { ClusterNode } from '../../plugin/members.ts'
 import type { OptionValues } from '../../plugin/options.ts'
 import type { Body, Message, Program, World } from '../../plugin/program.ts'
 import type { System } from '../../plugin/system.ts'
-import { Journal } from '../shared/node/journal.ts'
+import { JournaledStorage } from '../shared/node/journal.ts'
 import { refusal } from '../shared/node/message-errors.ts'
 import { createSdkAssertions } from '../shared/node/sdk-writer.ts'
 import { SimClients } from '../shared/simulated/clients.ts'
@@ -102,7 +102,7 @@ export class ReferenceNode {
       steady: monotonicMs,
       assert: createSdkAssertions(),
       nodes: this.members.map(({ name }) => name),
-      storage: folder ? new Journal(folder) : new SimDisk().storage(setImmediate),
+      storage: folder ? new JournaledStorage(folder) : new SimDisk().storage(setImmediate),
       send: (dest, body) => this.send({ src: self, dest, body }),
       now: () => wallTime().getTime(),
       random: random(randomInt(2 ** 31)).float,

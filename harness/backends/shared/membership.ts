@@ -229,9 +229,7 @@ const mostFrequent = (lists: readonly MemberList[]): MemberList | undefined => {
   const counts = new Map<string, { list: MemberList; count: number }>()
   for (const list of lists) {
     const key = keyOf(list)
-    const entry = counts.get(key) ?? { list, count: 0 }
-    entry.count++
-    counts.set(key, entry)
+    counts.getOrInsertComputed(key, () => ({ list, count: 0 })).count++
   }
   return [...counts.values()].toSorted((a, b) => b.count - a.count)[0]?.list
 }

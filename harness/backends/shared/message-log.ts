@@ -1,8 +1,10 @@
 /**
  * Records the messages between nodes and the events within them. The format is in `results/report/message-lines.ts`.
  */
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { formatSeconds, truncate } from '../../../checkers/shared/format.ts'
 import { MESSAGE_LOG } from '../../../results/report/message-lines.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Message } from '../../plugin/program.ts'
@@ -13,10 +15,8 @@ const LINE_CHARACTERS = 2000
 const CHUNK_CHARACTERS = 2 ** 16
 
 /** @param at ns since the run began */
-export const formatMessageLine = (at: number, text: string): string => {
-  const short = text.length > LINE_CHARACTERS ? `${text.slice(0, LINE_CHARACTERS)}…` : text
-  return `${(at / 1e9).toFixed(6)} ${short.replaceAll('\n', ' ')}\n`
-}
+export const formatMessageLine = (at: number, text: string): string =>
+  `${formatSeconds(at, 6)} ${truncate(text, LINE_CHARACTERS).replaceAll('\n', ' ')}\n`
 
 export class MessageLog {
   private readonly chunks: Buffer[] = []

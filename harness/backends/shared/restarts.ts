@@ -71,8 +71,8 @@ export class Restarts {
     const exitCode = await node.readExitCode()
     if (exitCode === undefined || !this.willRestart(node, exitCode)) return
     const now = this.clock.now()
-    if (!this.due.has(name)) this.due.set(name, now + seconds(PAUSES_S[this.count(name) % PAUSES_S.length]!))
-    if (now < this.due.get(name)!) return
+    const due = this.due.getOrInsert(name, now + seconds(PAUSES_S[this.count(name) % PAUSES_S.length]!))
+    if (now < due) return
     await node.start()
     this.due.delete(name)
     this.counts.set(name, this.count(name) + 1)

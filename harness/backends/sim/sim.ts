@@ -5,6 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
+import { formatSeconds } from '../../../checkers/shared/format.ts'
 import type { Schedule } from '../../../results/contracts/schedule.ts'
 import { locateLog } from '../../../results/store.ts'
 import { milliseconds, seconds, sleep } from '../../base/clock.ts'
@@ -270,9 +271,7 @@ class Simulation {
   }
 
   private printed(node: string, text: string): void {
-    const lines = this.lines.get(node) ?? []
-    this.lines.set(node, lines)
-    lines.push(`${(this.scheduler.now() / 1e9).toFixed(6)} ${text}`)
+    this.lines.getOrInsert(node, []).push(`${formatSeconds(this.scheduler.now(), 6)} ${text}`)
     this.log?.addEvent(node, `prints ${text}`)
     if (this.listeners.size === 0) return
     for (const listener of this.listeners) listener({ node, text })

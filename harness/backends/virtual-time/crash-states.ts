@@ -40,10 +40,8 @@ const parseUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
 /** Each branch gets the same buffers from the journal for the beginning of its run. */
 const parsed = new WeakMap<Buffer, readonly UnsyncedChange[]>()
 
-const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] => {
-  if (!parsed.has(lines)) parsed.set(lines, parseUnsyncedChanges(lines))
-  return parsed.get(lines)!
-}
+const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
+  parsed.getOrInsertComputed(lines, parseUnsyncedChanges)
 
 /** Passes the events of the disks that `record_disk` names on to `record`. */
 export const forwardDiskEvents = (

@@ -170,7 +170,7 @@ export class SupervisedDisks implements Disks {
   private async cutPower(node: string, keeps: string): Promise<PowerLoss> {
     const { supervisor } = this.nodes
     const seed = this.random.int(0, 2 ** 31 - 1)
-    const [loss, trial] = await Promise.all([
+    const [loss, probe] = await Promise.all([
       supervisor.ask('cut_power', { node: this.find(node), seed, keeps }),
       supervisor.ask('test_power', { node: this.find(node) }),
     ])
@@ -178,8 +178,8 @@ export class SupervisedDisks implements Disks {
     if (loss.files < 0) return { node, lostUnsynced: false, keptSynced: true, filesBack: 0, bytesBack: 0 }
     return {
       node,
-      lostUnsynced: trial.hasLostUnsynced,
-      keptSynced: trial.hasKeptSynced,
+      lostUnsynced: probe.hasLostUnsynced,
+      keptSynced: probe.hasKeptSynced,
       filesBack: loss.files,
       bytesBack: loss.bytes,
       ...(loss.isUnused && { isUnused: true }),

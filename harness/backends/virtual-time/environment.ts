@@ -195,12 +195,12 @@ const stopAt = (ns: number, stopping: Stopping): void => {
 let obstacle: Promise<string | undefined> | undefined
 
 /**
- * Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else
+ * Runs a small process tree, once per process. Returns why that fails, as a sentence without its subject, or else
  * undefined.
  */
 export const whyNoVirtualTime = (): Promise<string | undefined> => {
   obstacle ??= Promise.resolve(whyNotSupportedLinux()).then(
-    (why) => why ?? runTrial('sandbox').catch((error) => `does not work here (${withRemedy(messageOf(error))})`),
+    (why) => why ?? runProbe('sandbox').catch((error) => `does not work here (${withRemedy(messageOf(error))})`),
   )
   return obstacle
 }
@@ -208,21 +208,21 @@ export const whyNoVirtualTime = (): Promise<string | undefined> => {
 let serverObstacle: Promise<string | undefined> | undefined
 
 /**
- * The same for real systems. Their trial process tree runs in a jail, which needs an overlay mount and more namespaces.
+ * The same for real systems. Their process tree runs in a jail, which needs an overlay mount and more namespaces.
  */
 export const whyNoSupervisedServers = (): Promise<string | undefined> => {
   serverObstacle ??= whyNoVirtualTime().then(
-    (why) => why ?? runTrial('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+    (why) => why ?? runProbe('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
   )
   return serverObstacle
 }
 
-const runTrial = async (place: 'sandbox' | 'jail'): Promise<undefined> => {
+const runProbe = async (place: 'sandbox' | 'jail'): Promise<undefined> => {
   const clock = new Scheduler(seconds(1))
   const executable = await ensureSupervisor()
   const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
   // The supervisor's folder stands in for an image, because both are in the cache.
-  if (place === 'jail') supervisor.createJail(0, 'trial', { image: dirname(executable) })
+  if (place === 'jail') supervisor.createJail(0, 'probe', { image: dirname(executable) })
   let errors = ''
   const exit = new Promise((onExit) => {
     const onOutput = (_: number, bytes: Buffer) => (errors += bytes)

@@ -12,8 +12,8 @@ import type { ProbedAction } from '../../../checkers/shared/final-events.ts'
 import { milliseconds } from '../../base/clock.ts'
 import type { Context, Generator, Step } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
+import type { CallLog } from './call-log.ts'
 import type { InputSource } from './inputs.ts'
-import type { Journal } from './journal.ts'
 
 export interface ProbedSource extends InputSource {
   readonly mayRunOut?: boolean
@@ -60,7 +60,7 @@ export class ActionProbe implements Generator {
   private hasEnded = false
 
   constructor(
-    private readonly journal: Journal,
+    private readonly log: CallLog,
     private readonly settings: ProbeSettings,
   ) {
     this.targets = settings.replicas.flatMap((replica, thread) =>
@@ -86,7 +86,7 @@ export class ActionProbe implements Generator {
     this.hasEnded = open.length === 0 || this.targets.some(({ counts }) => counts.assertion)
     if (this.hasEnded) return { kind: 'done' }
     if (time < this.dueAt) return { kind: 'pending', until: this.dueAt, next: this }
-    const { inputs } = this.journal
+    const { inputs } = this.log
     const chance = this.settings.random.fork(String(this.turns))
     // An action may need what another one creates, so every third call is of any action.
     const needsOthers = this.turns % 3 === 2 && open.some(({ counts }) => counts.isRefused)
@@ -106,14 +106,14 @@ export class ActionProbe implements Generator {
     const { type, error, value } = event
     const { target, call } = this.current!
     if (type === 'invoke') {
-      const { id, after = 0 } = this.journal.begin(call, event)!
+      const { id, after = 0 } = this.log.begin(call, event)!
       this.ids.add(id)
       target.counts = { ...target.counts, isUnsent: false }
-      if (this.ids.has(after) || !this.journal.inputs.hasReadCalls(call))
+      if (this.ids.has(after) || !this.log.inputs.hasReadCalls(call))
         target.counts = { ...target.counts, hasOldInputs: false }
       return this
     }
-    this.journal.end(event, false)
+    this.log.end(event, false)
     const assertion = findFailedAssertion(value)
     const failure = error ?? (typeof value === 'string' ? value : JSON.stringify(value))
     if (type !== 'ok') this.count(target, time, { failure, isRefused: error === undefined })

@@ -10,8 +10,8 @@ import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Checkpoint } from '../../plugin/workload.ts'
 import type { ProbedSource } from './action-probe.ts'
+import type { CallLog } from './call-log.ts'
 import { type Asked, listQueries } from './final-queries.ts'
-import type { Journal } from './journal.ts'
 import type { TestWithActions } from './types.ts'
 
 /** The calls of a plan have lower IDs. */
@@ -38,7 +38,7 @@ export class Checkpoints {
   private working: readonly { readonly action: ProbedSource; readonly thread: number }[] | undefined
 
   constructor(
-    private readonly journal: Journal,
+    private readonly log: CallLog,
     private readonly settings: Settings,
   ) {}
 
@@ -89,7 +89,7 @@ export class Checkpoints {
   }
 
   private holds({ invariant: { settling } }: Asked): boolean {
-    const { answers, actions } = this.journal
+    const { answers, actions } = this.log
     let holds = false
     // The checker meets the same error again, and reports it.
     collectErrorMessages(() => {
@@ -107,9 +107,9 @@ export class Checkpoints {
       if (attempt > 0) yield PAUSE_MS * attempt
       // An action may need what another one creates, so every other attempt calls them all.
       for (const target of attempt % 2 === 0 ? all : [...open]) {
-        const id = this.journal.inputs.findUnusedId(this.nextId)
+        const id = this.log.inputs.findUnusedId(this.nextId)
         this.nextId = id + 1
-        const call = this.journal.inputs.draw(target.action, id, random.fork(`${id}`))
+        const call = this.log.inputs.draw(target.action, id, random.fork(`${id}`))
         if (call && (yield { call, thread: target.thread })) open.delete(target)
       }
     }

@@ -96,7 +96,7 @@ const canThrow = (check: Check<never>, value: unknown, context: CheckContext): b
 
 /**
  * Returns the checker that `create` makes of a check. It uses what the check has said during the run
- * (`Journal.conclude`): its verdicts on answers whose secrets the history masks, and those that show whether it depends
+ * (`CallLog.conclude`): its verdicts on answers whose secrets the history masks, and those that show whether it depends
  * on the variables of the actions.
  */
 export const withCheck = (name: string, check: Check<never>, create: (condition: Condition) => Checker): Checker =>

@@ -7,7 +7,7 @@ import { milliseconds } from '../../base/clock.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import { later, once, sequence } from '../../run/generators/index.ts'
 import { chooseLatePauseNs, MAX_SETTLING_TIMES } from '../../run/generators/patience.ts'
-import type { Journal } from './journal.ts'
+import type { CallLog } from './call-log.ts'
 import type { Invariant, TestWithActions } from './types.ts'
 
 export const settleOption = {
@@ -137,25 +137,25 @@ const describeSettling = (all: readonly Asked[], actions: readonly Operation[], 
  */
 export const generateFinalQueries = (
   test: TestWithActions,
-  journal: Journal,
+  log: CallLog,
   { settleMs, deadlineMs }: Waits,
   servers: readonly string[],
 ): Generator => {
-  const earlier = journal.answers.length
+  const earlier = log.answers.length
   /** @param extraUntilMs the end of the extra time, once that has begun */
   const round = (begun?: number, extraUntilMs?: number): Generator => ({
     step(context) {
       const { time, free, threads, patience } = context
       if (free.length < threads.length) return { kind: 'pending', next: this }
       const waitedMs = (time - (begun ?? time)) / 1e6
-      const all = listQueries(test, journal.answers.slice(earlier), servers)
-      const settling = waitedMs >= settleMs ? describeSettling(all, journal.actions, settleMs) : undefined
+      const all = listQueries(test, log.answers.slice(earlier), servers)
+      const settling = waitedMs >= settleMs ? describeSettling(all, log.actions, settleMs) : undefined
       if (settling) patience?.report(settling)
       const isStuck = settling?.outcome === 'stuck'
       const watchedMs = Math.min(...all.map(({ answers }) => (answers[1] ? measureWatchedMs(answers) : Infinity)))
       const untilDeadlineMs = (deadlineMs ?? Infinity) - watchedMs
       if (isStuck && untilDeadlineMs <= 0) return { kind: 'done' }
-      const open = all.filter((one) => needsAnswer(one, journal.actions, waitedMs, settleMs, extraUntilMs ?? 0))
+      const open = all.filter((one) => needsAnswer(one, log.actions, waitedMs, settleMs, extraUntilMs ?? 0))
       const extraMs = deadlineMs === undefined ? (patience?.extraNs ?? 0) / 1e6 : untilDeadlineMs
       const untilMs = extraUntilMs ?? (open.length === 0 && isStuck ? waitedMs + extraMs : undefined)
       const isExtra = waitedMs < (untilMs ?? 0)

@@ -8,9 +8,9 @@ import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
 import { ActionProbe, type ProbedSource } from './action-probe.ts'
+import { CallLog } from './call-log.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { generateFinalQueries, type Waits } from './final-queries.ts'
-import { Journal } from './journal.ts'
 import type { Action, InputContext, TestWithActions } from './types.ts'
 import { planVisit } from './visit/atomic.ts'
 
@@ -53,11 +53,11 @@ interface DrawState {
   readonly unanswered: readonly Call[]
 }
 
-const generateCalls = (sources: readonly Source[], seed: Random, journal: Journal): Generator => {
+const generateCalls = (sources: readonly Source[], seed: Random, log: CallLog): Generator => {
   const ends = sources.map((_, at) => sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0))
   const draw = ({ id: least, recent, unanswered }: DrawState): readonly [Call | undefined, DrawState] => {
     // The probe at the end of a run may follow the calls of a plan.
-    const id = journal.inputs.findUnusedId(least)
+    const id = log.inputs.findUnusedId(least)
     const random = seed.fork(String(id))
     const point = random.float() * ends.at(-1)!
     const source = sources[ends.findIndex((end) => point < end)]!
@@ -67,7 +67,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       const call = unanswered.find(isSame) ?? random.pick(earlier)
       return [call, { id: id + 1, recent, unanswered: unanswered.filter((one) => one !== call) }]
     }
-    const call = source.isQuery ? { f: source.f, value: null } : journal.inputs.draw(source, id, random)
+    const call = source.isQuery ? { f: source.f, value: null } : log.inputs.draw(source, id, random)
     const oldest = earlier.at(-RECENT_CALLS)
     const kept = source.isRetried && call ? [...recent.filter((one) => one !== oldest), call] : recent
     return [call, { id: id + 1, recent: kept, unanswered }]
@@ -84,7 +84,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       return { kind: 'pending', next: this }
     },
     update(_, { type, f, process }) {
-      const call = journal.latest.get(process)?.call
+      const call = log.latest.get(process)?.call
       if (type !== 'info' || call?.f !== f || !state.recent.some((one) => one.f === f)) return this
       return from({ ...state, unanswered: [...state.unanswered, call] })
     },
@@ -95,7 +95,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
 /** @param servers the names of the replicas that clients call */
 export const planTest = (test: TestWithActions, random: Random, waits: Waits, servers: readonly string[]): Plan => {
   const { settleMs } = waits
-  const journal = new Journal(test)
+  const log = new CallLog(test)
   const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
   const invariants = Object.entries(test.invariants ?? {}).map(([name, invariant]) => [
@@ -103,25 +103,25 @@ export const planTest = (test: TestWithActions, random: Random, waits: Waits, se
     requireFound(invariant.query ? [name] : invariant.actions, invariant.createChecker({ ...names, name, ...waits })),
   ])
   const actions = sources.filter(({ isQuery }) => !isQuery)
-  const checkpoints = new Checkpoints(journal, { test, actions, servers, settleMs, random: random.fork('checkpoints') })
+  const checkpoints = new Checkpoints(log, { test, actions, servers, settleMs, random: random.fork('checkpoints') })
   let probe: ActionProbe | undefined
   const plan: Plan = {
-    generator: generateCalls(sources, random, journal),
-    observe: (event) => journal.end(event),
+    generator: generateCalls(sources, random, log),
+    observe: (event) => log.end(event),
     slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),
-    guard: (client) => journal.unwrap(client),
+    guard: (client) => log.unwrap(client),
     choices: {
-      record: (call, invocation) => journal.begin(call, invocation),
+      record: (call, invocation) => log.begin(call, invocation),
       replay: (f, choices) => {
         const source = sources.find((one) => one.f === f)
         // The client reports an action that the test does not have.
-        return source ? journal.inputs.replay(source, choices) : { f, value: null }
+        return source ? log.inputs.replay(source, choices) : { f, value: null }
       },
     },
     checkpoint: (_, mustSettle) => checkpoints.next(mustSettle),
-    final: () => generateFinalQueries(test, journal, waits, servers),
+    final: () => generateFinalQueries(test, log, waits, servers),
     probe: (timeoutMs) => {
-      probe = new ActionProbe(journal, {
+      probe = new ActionProbe(log, {
         sources: actions,
         replicas: servers,
         random: random.fork('probe'),
@@ -129,8 +129,8 @@ export const planTest = (test: TestWithActions, random: Random, waits: Waits, se
       })
       return probe
     },
-    listSentTexts: () => journal.listSentTexts(),
-    conclude: async () => [...(probe?.result ? [probe.result] : []), ...(await journal.conclude())],
+    listSentTexts: () => log.listSentTexts(),
+    conclude: async () => [...(probe?.result ? [probe.result] : []), ...(await log.conclude())],
     checkers: {
       ...Object.fromEntries(invariants),
       actions: requireFound(names.actions, createActionsChecker(names)),

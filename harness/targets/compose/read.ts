@@ -223,9 +223,8 @@ export class ComposeProject {
 
   /** Adds a line that is shown before the run. */
   remark(line: string, service?: string): void {
-    const services = this.servicesByRemark.get(line) ?? new Set()
+    const services = this.servicesByRemark.getOrInsertComputed(line, () => new Set())
     if (service !== undefined) services.add(this.groupOf(service))
-    this.servicesByRemark.set(line, services)
   }
 
   get remarks(): readonly string[] {

@@ -85,8 +85,7 @@ class VisitWriter {
     const words = parts.slice(-2).flatMap((part) => part.match(/[a-z]+/gi) ?? [])
     const stem =
       exchange.method.toLowerCase() + (words.map((word) => word[0]!.toUpperCase() + word.slice(1)).join('') || 'Home')
-    if (!this.names.has(exchange)) this.names.set(exchange, findFreeName(stem, this.names.values()))
-    return this.names.get(exchange)!
+    return this.names.getOrInsertComputed(exchange, () => findFreeName(stem, this.names.values()))
   }
 
   private formatCall(exchange: Exchange, scope: Scope): string {
@@ -195,8 +194,7 @@ class VisitWriter {
   private refer(source: Exchange, scope: Scope): string {
     if (source.isPage && !isWrite(source)) {
       const load = this.formatCall(source, scope)
-      if (!scope.pages.has(load)) scope.pages.set(load, findFreeName('page', scope.pages.values()))
-      return scope.pages.get(load)!
+      return scope.pages.getOrInsertComputed(load, () => findFreeName('page', scope.pages.values()))
     }
     this.steps.add(source)
     scope.steps.add(this.name(source))

@@ -11,6 +11,7 @@ import {
   type Json,
   killTree,
   processGroupOptions,
+  truncate,
   withMistake,
 } from '../../../harness/index.ts'
 
@@ -168,5 +169,4 @@ const parseMessage = (line: string): ProgramMessage | undefined => {
   }
 }
 
-export const quoteTruncated = (text: string): string =>
-  JSON.stringify(text.length > QUOTED_LENGTH ? `${text.slice(0, QUOTED_LENGTH)}…` : text)
+export const quoteTruncated = (text: string): string => JSON.stringify(truncate(text, QUOTED_LENGTH))

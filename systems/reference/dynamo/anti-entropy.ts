@@ -126,8 +126,7 @@ export class AntiEntropy {
       const due = hints.filter((hint) => this.ring.isHome(home, hint[0]) && !this.wasHandedOver(home, hint))
       if (due.length === 0) continue
       const done = (): void => {
-        const had = this.handedOver.get(home) ?? new Set()
-        this.handedOver.set(home, had)
+        const had = this.handedOver.getOrInsertComputed(home, () => new Set())
         for (const [key, stored] of due) had.add(`${key} ${versionTag(stored)}`)
         this.dropHandedOver(due)
       }

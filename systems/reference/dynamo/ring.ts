@@ -29,11 +29,9 @@ export class Ring {
   private preferenceList(key: string): readonly string[] {
     // The partition of `cells/0/17` is `cells/0`.
     const partition = key.split('/', 2).join('/')
-    const known = this.preferenceLists.get(partition)
-    if (known !== undefined) return known
-    const first = fnv1a(partition) % this.nodes.length
-    const list = [...this.nodes.slice(first), ...this.nodes.slice(0, first)]
-    this.preferenceLists.set(partition, list)
-    return list
+    return this.preferenceLists.getOrInsertComputed(partition, () => {
+      const first = fnv1a(partition) % this.nodes.length
+      return [...this.nodes.slice(first), ...this.nodes.slice(0, first)]
+    })
   }
 }

@@ -209,8 +209,7 @@ export class Connections {
    */
   async call<T = object>(node: string, body: Body, signal: AbortSignal, withinMs = ANSWER_MS): Promise<T | undefined> {
     if (signal.aborted) throw new Error('no answer in time')
-    const conversation = this.open.get(node) ?? this.cluster.messages!.open(node)
-    this.open.set(node, conversation)
+    const conversation = this.open.getOrInsertComputed(node, () => this.cluster.messages!.open(node))
     const answer = await (await conversation).request(body, signal, withinMs).catch(() => undefined)
     return answer?.type === 'error' ? undefined : (answer as T | undefined)
   }

@@ -17,8 +17,7 @@ export class ReadSet {
 
   /** Records a read or a scan. Returns false if the transaction has lost its earlier locks at this shard. */
   add(shard: string, { keys, partition }: ReadTarget, { lockEpoch, seen }: FetchResult): boolean {
-    const visit = this.visits.get(shard) ?? { lockEpoch, reads: [], scans: [] }
-    this.visits.set(shard, visit)
+    const visit = this.visits.getOrInsertComputed(shard, () => ({ lockEpoch, reads: [], scans: [] }))
     if (keys !== undefined) visit.reads.push(...seen)
     else visit.scans.push([partition, seen])
     return visit.lockEpoch === lockEpoch

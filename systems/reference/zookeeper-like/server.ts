@@ -153,8 +153,7 @@ export class Server implements Program {
     if (!this.leads) activeAt.clear()
     const now = this.bug === 'ZL4' ? world.now() : world.steady()
     for (const [session, { timeoutMs }] of this.leads ? this.tree.sessions : []) {
-      if (!activeAt.has(session)) activeAt.set(session, now)
-      if (now - activeAt.get(session)! > timeoutMs) zab.broadcast({ f: 'closeSession', session, xid: 0 })
+      if (now - activeAt.getOrInsert(session, now) > timeoutMs) zab.broadcast({ f: 'closeSession', session, xid: 0 })
     }
     world.after(TICK_MS, () => this.trackSessions())
   }

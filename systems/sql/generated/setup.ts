@@ -84,7 +84,7 @@ const TABLE_ATTEMPTS = 20
 const LIMIT_MS = 120_000
 const POLL_MS = 100
 /** The setup tries statements on this key, which no lookup mentions. */
-const TRIAL_KEY = -7
+const PROBE_KEY = -7
 
 /** Returns the `setUp` of an SQL database. */
 export const createSetUp =
@@ -265,7 +265,7 @@ class Builder {
       const lookup = this.drawLookup(chance.fork(part.name))
       const isAccepted = await this.accepts(`${part.name} ${lookup.name} on ${table.name}`, async () => {
         await this.connection.begin()
-        await send(part, createCell(table, lookup, TRIAL_KEY, this.run))
+        await send(part, createCell(table, lookup, PROBE_KEY, this.run))
         await this.run('ROLLBACK')
       })
       if (isAccepted) pairs.push([part.name, lookup.name])

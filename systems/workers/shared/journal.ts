@@ -9,7 +9,7 @@ import type { Effect, Json, Key } from '../../../harness/index.ts'
 /** The clock of the effects. */
 export const readJournalClock = (): number => Number(process.hrtime.bigint() / 1_000_000n)
 
-export class Journal {
+export class EffectJournal {
   private readonly file: number
   private readonly byKey = new Map<Key, Effect[]>()
   private readonly lastSeqBy = new Map<string, number>()
@@ -44,9 +44,7 @@ export class Journal {
       const entry = parseEntry(line)
       if (entry === undefined) continue
       const [key, effect] = entry
-      const effects = this.byKey.get(key) ?? []
-      this.byKey.set(key, effects)
-      effects.push({ seq: ++this.count, ...effect })
+      this.byKey.getOrInsert(key, []).push({ seq: ++this.count, ...effect })
       this.lastSeqBy.set(effect.by, this.count)
     }
   }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Call } from '../../../harness/index.ts'
-import { Journal } from './journal.ts'
+import { EffectJournal } from './journal.ts'
 import { startPrimaryProxy } from './primary-proxy.ts'
 import type { RunningWorker, WorkerArguments, WorkerContext, WorkerProgram } from './program.ts'
 
@@ -30,7 +30,7 @@ class DefiniteFailure extends Error {
 
 const createContext = (given: WorkerArguments): WorkerContext => {
   const { node, options, sharedFolder, database } = given
-  const journal = new Journal(join(sharedFolder, 'effects.jsonl'))
+  const journal = new EffectJournal(join(sharedFolder, 'effects.jsonl'))
   const starts = journal.read(STARTS_KEY).filter(({ value }) => value === node)
   const name = `${node}.${starts.length + 1}`
   journal.append(name, STARTS_KEY, 'start', node)

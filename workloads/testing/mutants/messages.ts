@@ -1,3 +1,4 @@
+/** For tests: logs, broadcast, watches, outboxes and replicated data types, each with a mutant for each rule. */
 import {
   type BroadcastCall,
   type CrdtCall,

@@ -63,9 +63,8 @@ export class PatchInstaller {
       if (process.bytes.equals(wanted)) continue
       const how = this.how(process, target)
       const key = `${how} ${wanted.toString('hex')}`
-      const batch = batches.get(key) ?? { how, skews: target.skews, processes: [] }
+      const batch = batches.getOrInsertComputed(key, () => ({ how, skews: target.skews, processes: [] }))
       batch.processes.push(process)
-      batches.set(key, batch)
     }
     return (await Promise.all([...batches.values()].map((batch) => this.correct(batch)))).flat()
   }

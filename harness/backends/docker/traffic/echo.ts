@@ -1,5 +1,4 @@
 /** Sends echo requests over many links at the same time, from the nodes' network namespaces; the kernels answer. */
-import { appendTo } from '../../../../checkers/core/maps.ts'
 import { CLIENTS, type Echo, type EchoOptions, type Link } from '../../../plugin/capabilities/traffic.ts'
 import { buildProgramCommand } from '../programs.ts'
 import type { AgentLookup } from './places.ts'
@@ -38,7 +37,7 @@ const parseReplies = (text: string): ReadonlyMap<number, Echo['replies']> => {
   const replies = new Map<number, Echo['replies'][number][]>()
   for (const line of text.split('\n').filter((one) => one !== '')) {
     const [index = 0, sequence = 0, ms = 0, atMs = 0] = line.split(' ').map(Number)
-    appendTo(replies, index, { sequence, ms, atMs })
+    replies.getOrInsert(index, []).push({ sequence, ms, atMs })
   }
   return replies
 }

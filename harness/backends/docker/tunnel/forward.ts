@@ -168,8 +168,8 @@ const reservePort = async (): Promise<UdpSocket> => {
   for (let tries = 0; tries < 100; tries++) {
     const port = randomInt(PORTS.first, PORTS.end)
     const lock = createSocket('udp4').bind(port, LOOPBACK).unref()
-    const trial = once(lock, 'listening').then(async () => (await listenOnLoopback(port, () => {})).close())
-    if (await succeeds(trial)) return lock
+    const probe = once(lock, 'listening').then(async () => (await listenOnLoopback(port, () => {})).close())
+    if (await succeeds(probe)) return lock
     lock.close()
   }
   throw new EnvironmentError(`found no free local port from ${PORTS.first} to ${PORTS.end}`)

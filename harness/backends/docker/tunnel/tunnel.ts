@@ -128,8 +128,7 @@ export class OpenTunnel implements Tunnel {
     if (this.isClosed || !this.listAddresses().includes(target.host))
       throw new EnvironmentError(`the tunnel does not lead to ${target.host}`)
     const key = `${target.host} ${target.port}`
-    if (!this.forwards.has(key)) this.forwards.set(key, PortForward.start(this.multiplexer, target))
-    return (await this.forwards.get(key)!).local
+    return (await this.forwards.getOrInsertComputed(key, () => PortForward.start(this.multiplexer, target))).local
   }
 
   /**

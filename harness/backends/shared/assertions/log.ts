@@ -2,9 +2,11 @@
  * Collects the assertions of one run, on every backend. Failures go into the history, where a checker judges them.
  * Reached assertions go into a file beside the logs, so that assertions that hold leave the history unchanged.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FailedAssertion, Observation } from '../../../../checkers/shared/fault-events.ts'
+import { truncate } from '../../../../checkers/shared/format.ts'
 import { ASSERTIONS_FILE, type ExpectedAssertion } from '../../../../results/contracts/assertions.ts'
 import { sanitizeText } from '../../../base/foreign-text.ts'
 import type { RunningCluster } from '../../cluster.ts'
@@ -15,10 +17,7 @@ const MAX_FAILURES = 200
 const MAX_TEXT = 1000
 
 /** Secrets are masked before the cut, which could otherwise leave half of one. */
-const shorten = (text: string): string => {
-  const clean = sanitizeText(text)
-  return clean.length > MAX_TEXT ? `${clean.slice(0, MAX_TEXT)}…` : clean
-}
+const shorten = (text: string): string => truncate(sanitizeText(text), MAX_TEXT)
 
 export class AssertionLog {
   /** Is called whenever a `sometimes` or `reachable` assertion is reached. */

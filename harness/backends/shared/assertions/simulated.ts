@@ -38,8 +38,7 @@ export class SimulatedAssertions {
       reach: (message) => log.reach(message),
       fail: (message, details) => log.fail({ node, message, ...omitUndefined({ details: formatDetails(details) }) }),
     }
-    const own: Memory = disks.get(`${node}/${disk}`) ?? new Map()
-    disks.set(`${node}/${disk}`, own)
+    const own = disks.getOrInsertComputed(`${node}/${disk}`, () => new Map())
     return createAssertions(sink, {
       cluster: this.createInvariants(this.cluster, node, sink),
       node: this.createInvariants(own, node, sink),

@@ -35,8 +35,7 @@ const findPool = (other?: Endpoint): ConnectionPool => {
   const machine = describeControllerHost()
   const key = JSON.stringify(other ?? machine)
   const listOwn = () => listCandidates(machine)
-  if (!pools.has(key)) pools.set(key, new ConnectionPool(other ? () => [other] : listOwn, machine.platform))
-  return pools.get(key)!
+  return pools.getOrInsertComputed(key, () => new ConnectionPool(other ? () => [other] : listOwn, machine.platform))
 }
 
 /**
@@ -104,8 +103,7 @@ const described = new WeakMap<Engine, Promise<EngineInfo>>()
 
 /** Asks the engine about itself, once per client. @throws EnvironmentError with advice, if no engine answers */
 export const describeEngine = (engine: Engine): Promise<EngineInfo> => {
-  const info = described.get(engine) ?? askAboutEngine(engine)
-  described.set(engine, info)
+  const info = described.getOrInsertComputed(engine, askAboutEngine)
   info.catch(() => described.delete(engine))
   return info
 }

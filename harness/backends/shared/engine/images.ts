@@ -45,9 +45,7 @@ export const prepareImages = async (
   const known = new Map<string, Promise<PreparedImage>>()
   const prepare = (image: ImageSource): Promise<PreparedImage> => {
     const key = JSON.stringify(image)
-    const found = known.get(key) ?? prepareImage(engine, systemName, image, request)
-    known.set(key, found)
-    return found
+    return known.getOrInsertComputed(key, () => prepareImage(engine, systemName, image, request))
   }
   // Build the agent first, so that the parallel builds below find the base image ready.
   const agent = await ensureDebianImage(engine, 'agent', { packages: agentPackages }, request)

@@ -40,7 +40,6 @@ export type Labels = Readonly<Record<string, string>>
 
 /** The labels of everything that this process creates for a run. */
 export const createRunLabels = (runId: string): Labels => {
-  // The scope has a separate label, because older versions of schism would otherwise mistake a live run for a dead one.
   const [pid, start, scope] = identifyOwnController().split(':')
   return {
     [labelKeys.run]: runId,

@@ -1,5 +1,6 @@
 /** Collects a node's standard error. If there is too much, only the beginning and the end are kept. */
 
+import { formatSeconds, truncate } from '../../../../checkers/shared/format.ts'
 import { maskSecrets } from '../../../base/secrets.ts'
 import { SEARCHED_LINES } from '../logged-error.ts'
 
@@ -8,13 +9,8 @@ const KEPT_CHARACTERS = 4e6
 const LINE_CHARACTERS = 4000
 const QUOTED_CHARACTERS = 200
 
-export const quoteOutput = (printed: string): string => {
-  // Mask secrets before truncating, because a truncated secret would no longer be recognized.
-  const text = maskSecrets(printed)
-  return `'${text.length > QUOTED_CHARACTERS ? `${text.slice(0, QUOTED_CHARACTERS)}…` : text}'`
-}
-
-const formatTime = (ns: number): string => (ns / 1e9).toFixed(6)
+/** Masks secrets before truncating, because a truncated secret would no longer be recognized. */
+export const quoteOutput = (printed: string): string => `'${truncate(maskSecrets(printed), QUOTED_CHARACTERS)}'`
 
 export class ErrorOutput {
   /** How many characters were printed and are not kept. */
@@ -31,7 +27,7 @@ export class ErrorOutput {
     })
     this.unfinished = lines.pop()!
     this.last = [...this.last, ...lines.filter((line) => line.trim() !== '')].slice(-3)
-    const time = formatTime(atNs)
+    const time = formatSeconds(atNs, 6)
     const { parts } = this
     parts.push(parts.pop() + lines.map((line) => `${time} ${line}\n`).join(''))
     if (parts.at(-1)!.length > KEPT_CHARACTERS) parts.push('')
@@ -50,7 +46,7 @@ export class ErrorOutput {
   /** The last lines that were printed at or after `atNs`, without their timestamps. */
   linesSince(atNs: number): readonly string[] {
     const lines = this.parts.join('').split('\n').slice(-SEARCHED_LINES, -1)
-    const recent = lines.filter((line) => Number.parseFloat(line) >= Number(formatTime(atNs)))
+    const recent = lines.filter((line) => Number.parseFloat(line) >= Number(formatSeconds(atNs, 6)))
     return [...recent.map((line) => line.slice(line.indexOf(' ') + 1)), this.unfinished]
   }
 

@@ -16,11 +16,7 @@ export class DiskContent {
   }
 
   log(name: string): unknown[] {
-    const known = this.logs.get(name)
-    if (known !== undefined) return known
-    const fresh: unknown[] = []
-    this.logs.set(name, fresh)
-    return fresh
+    return this.logs.getOrInsert(name, [])
   }
 
   copy(): DiskContent {

@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import type { Json } from '../../../../checkers/shared/fault-events.ts'
 import { createTestFolder } from '../../../../results/testing/folders.ts'
 import type { Storage } from '../../../plugin/program.ts'
-import { Journal } from './journal.ts'
+import { JournaledStorage } from './journal.ts'
 
 let folder: string
 let path: string
@@ -15,7 +15,7 @@ beforeEach(() => {
 })
 
 const names = ['a', 'b'] as const
-const synced = (journal: Journal): Promise<void> => new Promise((done) => journal.sync(done))
+const synced = (journal: JournaledStorage): Promise<void> => new Promise((done) => journal.sync(done))
 const size = (): number => statSync(path).size
 const emptied = (): void => writeFileSync(path, '')
 
@@ -31,7 +31,7 @@ const seen = (storage: Pick<Storage, 'get' | 'entries'>): Seen =>
 
 /** Reopens the journal and returns its contents. */
 const reopened = (): Seen => {
-  const journal = new Journal(folder)
+  const journal = new JournaledStorage(folder)
   const content = seen(journal)
   journal.close()
   return content
@@ -84,7 +84,7 @@ describe('a journal', () => {
     await fc.assert(
       fc.property(fc.array(write, { maxLength: 60 }), fc.constantFrom(100, 400, 1e6), (steps, at) => {
         emptied()
-        const [journal, model] = [new Journal(folder, at), new Model()]
+        const [journal, model] = [new JournaledStorage(folder, at), new Model()]
         for (const step of steps) {
           step.do(journal)
           step.do(model)
@@ -98,7 +98,7 @@ describe('a journal', () => {
   })
 
   it('recovers all complete writes when the file is truncated at any byte', () => {
-    const journal = new Journal(folder)
+    const journal = new JournaledStorage(folder)
     const states = [{ at: 0, content: seen(journal) }]
     const keep = (): void => {
       states.push({ at: size(), content: asJson(seen(journal)) as Seen })
@@ -126,7 +126,7 @@ describe('a journal', () => {
     await fc.assert(
       fc.property(plan, fc.double({ min: 0, max: 1, noNaN: true }), async (steps, chance) => {
         emptied()
-        const [journal, model] = [new Journal(folder), new Model()]
+        const [journal, model] = [new JournaledStorage(folder), new Model()]
         const states = [asJson(seen(model))]
         let safe = { bytes: 0, writes: 0 }
         for (const step of steps) {
@@ -148,19 +148,19 @@ describe('a journal', () => {
   })
 
   it('discards a torn last line and appends correctly after it', () => {
-    const journal = new Journal(folder)
+    const journal = new JournaledStorage(folder)
     journal.append('a', 1)
     journal.append('a', 2)
     journal.close()
     truncateSync(path, size() - 3)
-    const next = new Journal(folder)
+    const next = new JournaledStorage(folder)
     next.append('a', 3)
     next.close()
     expect(reopened()).toMatchObject({ 'log a': [1, 3] })
   })
 
   it('rejects a file with a bit flipped in any byte before the final newline', () => {
-    const journal = new Journal(folder)
+    const journal = new JournaledStorage(folder)
     for (const record of [1, 2, 3]) journal.append('a', record)
     journal.close()
     const whole = readFileSync(path)
@@ -168,12 +168,12 @@ describe('a journal', () => {
       const changed = Buffer.from(whole)
       changed[at]! ^= 1
       writeFileSync(path, changed)
-      expect(() => new Journal(folder), `byte ${at}`).toThrow('was changed')
+      expect(() => new JournaledStorage(folder), `byte ${at}`).toThrow('was changed')
     }
   })
 
   it('is compacted when it grows, and ignores the file left by an interrupted compaction', () => {
-    const journal = new Journal(folder, 1000)
+    const journal = new JournaledStorage(folder, 1000)
     for (let n = 0; n < 1000; n++) journal.put('a', n)
     expect(size()).toBeLessThan(1200)
     journal.close()
@@ -183,7 +183,7 @@ describe('a journal', () => {
   })
 
   it('runs sync callbacks asynchronously and in order', async () => {
-    const journal = new Journal(folder)
+    const journal = new JournaledStorage(folder)
     const order: number[] = []
     journal.put('a', 1)
     for (let n = 0; n < 50; n++) journal.sync(() => order.push(n))

@@ -21,7 +21,7 @@ const COMPACT_GROWTH = 4
 
 const NAME = 'journal'
 
-export class Journal implements Storage {
+export class JournaledStorage implements Storage {
   private readonly content = new DiskContent()
   private readonly path: string
   private file: number

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto'
 import { createServer, type Server, type Socket } from 'node:net'
 import { monotonicMs, wallTime } from '../../../base/clock.ts'
 import type { Message, Program, StartProgram, World } from '../../../plugin/program.ts'
-import { Journal } from './journal.ts'
+import { JournaledStorage } from './journal.ts'
 import { Link } from './link.ts'
 import { createSdkAssertions } from './sdk-writer.ts'
 import { acknowledge, encodeMessage, readMessages } from './wire.ts'
@@ -25,7 +25,7 @@ const RANDOM_RANGE = 2 ** 48 - 1
 
 export class NodeProcess {
   private readonly links: ReadonlyMap<string, Link>
-  private readonly journal: Journal
+  private readonly journal: JournaledStorage
   private readonly server: Server
   private readonly sockets = new Set<Socket>()
   /** The connection of each client, by the client's name. */
@@ -38,7 +38,7 @@ export class NodeProcess {
   constructor(private readonly options: NodeOptions) {
     const { self, nodes, folder, start } = options
     this.links = new Map(nodes.map(({ name, host, port }) => [name, new Link(host, port)]))
-    this.journal = new Journal(folder)
+    this.journal = new JournaledStorage(folder)
     this.program = start(this.world())
     this.server = createServer({ noDelay: true }, (socket) => this.accept(socket))
     this.server.listen(nodes.find(({ name }) => name === self)!.port)

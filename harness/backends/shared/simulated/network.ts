@@ -90,8 +90,8 @@ export class SimNetwork {
     const shaped = new Map<string, Map<string, ShapedLink>>()
     for (const link of links) {
       const { from, to } = link
-      if (!shaped.has(from)) shaped.set(from, new Map())
-      shaped.get(from)!.set(to, { link, packets: 0, touched: 0, busyUntil: 0, burst: 0 })
+      const outgoing = shaped.getOrInsertComputed(from, () => new Map())
+      outgoing.set(to, { link, packets: 0, touched: 0, busyUntil: 0, burst: 0 })
     }
     this.shaped.set(shaping.kind, { shaping, links: shaped, held: [] })
   }

@@ -107,8 +107,7 @@ export const maskPackets = (
   const streams = new Map<string | number, number[]>()
   for (const [nth, { connection, isFromOpener }] of packets.entries()) {
     const name = connection === 0 ? nth : `${connection} ${isFromOpener}`
-    if (!streams.has(name)) streams.set(name, [])
-    streams.get(name)!.push(nth)
+    streams.getOrInsert(name, []).push(nth)
   }
   const wholes = [...streams.values()].map(
     (places) => [places, mask(unscrambleFrames(Buffer.concat(places.map((nth) => packets[nth]!.bytes))))] as const,

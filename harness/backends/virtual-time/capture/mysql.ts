@@ -2,6 +2,7 @@
  * The protocol of MySQL and MariaDB, as in `SELECT * FROM accounts WHERE id = ? [7]` and `{id: 7, balance: 100} 1 row`:
  * https://mariadb.com/kb/en/clientserver-protocol/. mysql2 reads the fields, but cannot follow a connection of others.
  */
+import { pluralize } from '../../../../checkers/shared/format.ts'
 import {
   type Column,
   describeValue,
@@ -66,8 +67,6 @@ const readOk = (payload: Buffer) => {
   const fields = new StrictFields(payload.subarray(1))
   return { rows: fields.readLengthCodedNumber(), id: fields.readLengthCodedNumber(), status: fields.readInt16() }
 }
-
-const countRows = (count: number): string => `${count} row${count === 1 ? '' : 's'}`
 
 class Session {
   private readonly statements = new Map<number, Statement>()
@@ -272,7 +271,9 @@ class Session {
       if (payload[0] === ANSWER.localFile) continue
       if (payload[0] === ANSWER.ok) {
         const ok = readOk(payload)
-        this.output.say(`OK${ok.rows === 0 ? '' : ` ${countRows(ok.rows)}`}${ok.id === 0 ? '' : `, ID ${ok.id}`}`)
+        this.output.say(
+          `OK${ok.rows === 0 ? '' : ` ${pluralize(ok.rows, 'row')}`}${ok.id === 0 ? '' : `, ID ${ok.id}`}`,
+        )
         status = ok.status
         continue
       }
@@ -310,7 +311,7 @@ class Session {
       })
       this.output.say(`{${cells.join(', ')}}`)
     }
-    this.output.say(countRows(count))
+    this.output.say(pluralize(count, 'row'))
     return readOk(payload).status
   }
 }

@@ -59,10 +59,7 @@ class Decoding {
       const { connection, bytes } = packet
       if (connection === 0) this.append(this.addLine(packet), `UDP ${this.describeUnknown(packet)}`)
       else if (bytes.length === 0) this.append(this.addLine(packet), 'resets the connection')
-      else {
-        if (!connections.has(connection)) connections.set(connection, this.openConnection(packet))
-        connections.get(connection)!(packet, captured[nth]!.bytes)
-      }
+      else connections.getOrInsertComputed(connection, () => this.openConnection(packet))(packet, captured[nth]!.bytes)
     }
   }
 
@@ -103,8 +100,7 @@ class Decoding {
     }
     const store: Output['store'] = (...parts) => {
       isCoded = true
-      if (!this.stored.has(packet)) this.stored.set(packet, [])
-      this.stored.get(packet)!.push(...parts)
+      this.stored.getOrInsert(packet, []).push(...parts)
     }
     const protocol = PROTOCOLS.find((one) => one[first.isFromOpener ? 'matches' : 'matchesGreeting']?.(first.bytes))
     let readers = protocol?.open({ ...this.masks, say, store })

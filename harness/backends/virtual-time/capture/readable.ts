@@ -1,5 +1,7 @@
 /** Shows bytes of an unknown format as text, much like `strings(1)`. */
+
 import { isUtf8 } from 'node:buffer'
+import { truncate } from '../../../../checkers/shared/format.ts'
 
 /** A line of the message log has no room for more. */
 const MAX_READ = 8192
@@ -17,4 +19,4 @@ export const toPrintableText = (bytes: Buffer, otherwise = `${bytes.length} byte
   return strings.filter((one) => /\w\w/.test(one)).join(' · ') || otherwise
 }
 
-export const shorten = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text)
+export const shorten = (text: string, max: number): string => truncate(text, max, max - 1)

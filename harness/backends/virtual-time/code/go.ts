@@ -131,8 +131,7 @@ class GoTable {
   private readFile(record: number, index: number): string {
     const { bytes, starts, fileNames } = this
     const at = bytes.readUInt32LE(starts.units + 4 * (bytes.readUInt32LE(record + FIELDS.unit) + index))
-    if (!fileNames.has(at)) fileNames.set(at, readString(bytes, starts.files + at))
-    return fileNames.get(at)!
+    return fileNames.getOrInsertComputed(at, () => readString(bytes, starts.files + at))
   }
 }
 

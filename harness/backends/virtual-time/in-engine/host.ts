@@ -10,10 +10,10 @@ import type { BuildRequest } from '../../shared/engine/images.ts'
 import { listCommandWords, usesHostPackages, whyCommandCannotRun } from './commands.ts'
 import { nameCacheVolume, RIGHTS, type Rights, startJobContainer } from './container.ts'
 import { ensureJobImage, type JobImage } from './image.ts'
-import type { TrialResult } from './protocol.ts'
+import type { ProbeResult } from './protocol.ts'
 import { openWorkspace } from './workspace.ts'
 
-export interface EngineTrial extends TrialResult {
+export interface EngineProbe extends ProbeResult {
   /** Absent if no container has started. */
   readonly host?: RemoteHost
   readonly rights?: Rights
@@ -25,22 +25,22 @@ const BUILDING: BuildRequest = {
   signal: new AbortController().signal,
 }
 
-let trial: Promise<EngineTrial> | undefined
+let probe: Promise<EngineProbe> | undefined
 
 /** Builds the image and tries the supervisor in it, once per process. Never rejects. */
-export const tryEngine = (building = BUILDING): Promise<EngineTrial> => {
-  trial ??= findLeastRights(building).catch((error: unknown) => {
+export const tryEngine = (building = BUILDING): Promise<EngineProbe> => {
+  probe ??= findLeastRights(building).catch((error: unknown) => {
     const why = `does not work (${messageOf(error)})`
     return { whyNoPrograms: why, whyNoServers: why }
   })
-  return trial
+  return probe
 }
 
-const findLeastRights = async (building: BuildRequest): Promise<EngineTrial> => {
+const findLeastRights = async (building: BuildRequest): Promise<EngineProbe> => {
   const engine = openEngine()
   const { processors } = await describeEngine(engine)
   const image = await ensureJobImage(engine, [], building)
-  const trials: EngineTrial[] = []
+  const probes: EngineProbe[] = []
   for (const rights of RIGHTS) {
     const result = await tryRights(engine, image, rights)
     const host: RemoteHost = {
@@ -49,12 +49,12 @@ const findLeastRights = async (building: BuildRequest): Promise<EngineTrial> => 
       open: (request) => openWorkspace(engine, rights, request),
     }
     if (result.whyNoServers === undefined) return { ...result, rights, host }
-    trials.push({ ...result, rights, host })
+    probes.push({ ...result, rights, host })
   }
-  return trials.find(({ whyNoPrograms }) => whyNoPrograms === undefined) ?? trials.at(-1)!
+  return probes.find(({ whyNoPrograms }) => whyNoPrograms === undefined) ?? probes.at(-1)!
 }
 
-export const tryRights = async (engine: Engine, image: JobImage, rights: Rights): Promise<TrialResult> => {
+export const tryRights = async (engine: Engine, image: JobImage, rights: Rights): Promise<ProbeResult> => {
   const job = await startJobContainer(engine, { image, rights, methods: {} })
   return job.relay.call('tryVirtualTime', undefined).finally(job.remove)
 }

@@ -56,13 +56,13 @@ export interface ForkRequest {
 }
 
 /** Why virtual time does not work in a container. Each reason is a sentence without its subject. */
-export interface TrialResult {
+export interface ProbeResult {
   readonly whyNoPrograms: string | undefined
   readonly whyNoServers: string | undefined
 }
 
 export type RelayMethods = {
-  tryVirtualTime(): Promise<TrialResult>
+  tryVirtualTime(): Promise<ProbeResult>
   renewLoaderCache(folders: readonly string[]): Promise<void>
   /** Starts a runner, and returns how it has ended. An abort kills it. */
   fork(request: ForkRequest, signal: AbortSignal): Promise<string>

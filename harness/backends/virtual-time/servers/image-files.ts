@@ -48,8 +48,7 @@ export const ensureImageFiles = async (
   members: readonly Member[],
 ): Promise<readonly ImageFiles[]> => {
   const { system, systemName: label, signal } = request
-  const known = preparedImages.get(system) ?? new Map<string, InspectedImage>()
-  preparedImages.set(system, known)
+  const known = preparedImages.getOrInsertComputed(system, () => new Map())
   const all: ImageFiles[] = []
   for (const source of chooseImageSources(request, members, processor).ofMembers) {
     const key = JSON.stringify(source)

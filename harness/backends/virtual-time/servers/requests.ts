@@ -73,8 +73,8 @@ export class SupervisedRequests implements Requests {
       leadsOutside[connection] ??= names[request.to] === CLIENTS && request.start[0] === TLS.handshake
       const sent = describe(request, leadsOutside[connection])
       const kind = `${sent.protocol} ${sent.words}`
-      if (!knownNames.has(kind)) knownNames.set(kind, nameRequest(request.start, sent.words, sent.protocol))
-      record({ type: 'request', number, ...sent, name: knownNames.get(kind)!, isRead }, time)
+      const name = knownNames.getOrInsertComputed(kind, () => nameRequest(request.start, sent.words, sent.protocol))
+      record({ type: 'request', number, ...sent, name, isRead }, time)
     })
     supervisor.listen('answer', ({ number, words }, time) =>
       record({ type: 'answer', number, words: withoutSecrets(words) }, time),

@@ -26,10 +26,7 @@ export const startInOrder = async (
     }
     if (node.plan.spec.settings?.schedule === undefined) await node.start()
   }
-  const startOnce = (node: ServerNode): Promise<void> => {
-    if (!starts.has(node)) starts.set(node, start(node))
-    return starts.get(node)!
-  }
+  const startOnce = (node: ServerNode): Promise<void> => starts.getOrInsertComputed(node, start)
   await Promise.all(nodes.map(startOnce))
 }
 

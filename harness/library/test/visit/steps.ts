@@ -119,8 +119,7 @@ export const openJars = (Jar: typeof CookieJar, saved: ReadonlyMap<string, strin
   const jars = new Map<string, CookieJar>()
   return {
     find(user: string): CookieJar {
-      if (!jars.has(user)) jars.set(user, saved.has(user) ? Jar.deserializeSync(saved.get(user)!) : new Jar())
-      return jars.get(user)!
+      return jars.getOrInsertComputed(user, () => (saved.has(user) ? Jar.deserializeSync(saved.get(user)!) : new Jar()))
     },
     save: () => new Map([...saved, ...[...jars].map(([user, jar]) => [user, JSON.stringify(jar)] as const)]),
   }

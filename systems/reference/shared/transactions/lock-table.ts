@@ -102,16 +102,11 @@ export class LockTable {
   }
 
   private lockNamed(name: string): Lock {
-    const known = this.locks.get(name)
-    if (known !== undefined) return known
-    const lock: Lock = { holders: new Map(), waiting: [] }
-    this.locks.set(name, lock)
-    return lock
+    return this.locks.getOrInsertComputed(name, () => ({ holders: new Map(), waiting: [] }))
   }
 
   private touch(owner: string, lock: string): void {
-    const locks = this.touched.get(owner) ?? new Set()
-    this.touched.set(owner, locks.add(lock))
+    this.touched.getOrInsertComputed(owner, () => new Set()).add(lock)
   }
 
   private hold({ owner, lock: name, mode }: LockClaim): LockClaim {

@@ -58,9 +58,7 @@ export class MultiversionControl extends ConcurrencyControl {
 
   private snapshotOf({ transaction, began }: ReadingTransaction): number {
     if (!this.machine.has('TX10')) return began
-    const own = this.ownSnapshots.get(transaction) ?? this.machine.versions.latestAt
-    this.ownSnapshots.set(transaction, own)
-    return own
+    return this.ownSnapshots.getOrInsertComputed(transaction, () => this.machine.versions.latestAt)
   }
 }
 

@@ -103,9 +103,8 @@ export class TwoPhaseLocking extends ConcurrencyControl {
   }
 
   private acquire(owner: string, claims: readonly LockClaim[], then: AdmitCallback): void {
-    const one = this.active.get(owner) ?? { lockEpoch: ++this.lastEpoch, idleTicks: 0 }
+    const one = this.active.getOrInsertComputed(owner, () => ({ lockEpoch: ++this.lastEpoch, idleTicks: 0 }))
     one.idleTicks = 0
-    this.active.set(owner, one)
     this.waiting.push({ owner, claims, then })
     for (const claim of claims) this.handleLockEffects(this.table.claim(claim))
     if (claims.length === 0) this.grantWaiting()

@@ -35,7 +35,7 @@ const judgeError = ({ $thrown: message, origin }: DoubtfulError): unknown => {
   }
 }
 
-export class Journal {
+export class CallLog {
   readonly inputs = new Inputs()
   /** The calls of actions that have ended. */
   readonly actions: Operation[] = []

@@ -18,13 +18,10 @@ const program = [
 const tried = new WeakMap<Agent, Promise<true | string>>()
 
 /** Returns true, or the reason why clocks cannot be shifted. The result is cached per agent. */
-export const probeClockShiftSupport = (agent: Agent): Promise<true | string> => {
-  const answer = tried.get(agent) ?? runTrial(agent)
-  tried.set(agent, answer)
-  return answer
-}
+export const probeClockShiftSupport = (agent: Agent): Promise<true | string> =>
+  tried.getOrInsertComputed(agent, runProbe)
 
-const runTrial = async (agent: Agent): Promise<true | string> => {
+const runProbe = async (agent: Agent): Promise<true | string> => {
   let pid = ''
   try {
     const installer = new PatchInstaller(agent.memory, computeVdsoPatch(await agent.memory.vdso()))
