@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { type Cause, compareAmounts, toFieldPath } from '../../checkers/core/cause.ts'
+import { findOperationMistake, findSetupMistake, type Mistake } from '../../checkers/core/mistakes.ts'
 import { omitUndefined } from '../defined.ts'
 import { type Format, storedVersions } from './versions.ts'
 
@@ -59,6 +60,32 @@ const upgradeCi = ({ cases, ...record }: Fields): Fields => ({
   cases: Array.isArray(cases) ? cases.map((one) => (isFields(one) ? nameBackend(one) : one)) : cases,
 })
 
+/** Version 1 has the mistake of a reason only in its sentence. */
+const MISTAKES: Partial<Record<Mistake, RegExp>> = {
+  'no-data-folder': /has no data folder/,
+  'listens-on-localhost': /listens only on (127\.|::1)/,
+  'wrong-port': /listens on ports? \d.*, not on \d/,
+  'client-program': /the client program .* (ended with|printed|answered)/s,
+  'program-protocol': /^\S+ (printed .*: expected |did not answer init |(did not answer|answered) .*: expected \w+_ok)/,
+  'program-ended': /^\S+ ended with exit code \d+;.* on standard error/,
+  'service-ended': /is not ready: .*\(exit code \d+.*\) ended/,
+  'null-answers': /returned only null or undefined/,
+  'other-keys': /but the calls have keys such as/,
+  'check-threw': /its check threw for/,
+}
+
+const upgradeReason = (reason: unknown): unknown => {
+  if (!isFields(reason) || typeof reason.message !== 'string') return reason
+  const { code, message } = reason
+  const quotesError = code === 'broken-client' || code === 'too-few-operations'
+  const errors = quotesError ? message.split(/succeeded: |last one: (?:refused with ")?/) : []
+  const mistake =
+    findSetupMistake(/setting up \S+ failed: (.*)/.exec(message)?.[1] ?? '') ??
+    Object.entries(MISTAKES).find(([, sentence]) => sentence.test(message))?.[0] ??
+    errors.map((error) => findOperationMistake({ error })).find(Boolean)
+  return { ...reason, ...omitUndefined({ mistake }) }
+}
+
 /** Version 1 counted the situations of rules in the first 20,000 operations, each of which has two events. */
 const COUNTED_EVENTS = 40_000
 
@@ -66,7 +93,8 @@ const COUNTED_EVENTS = 40_000
  * Version 1 does not say which counts are cut. In a short history, it may have missed steps of long transactions and
  * overlaps of many clients.
  */
-const upgradeVerdict = (verdict: Fields): Fields => {
+const upgradeVerdict = ({ reasons, ...rest }: Fields): Fields => {
+  const verdict: Fields = { ...rest, reasons: Array.isArray(reasons) ? reasons.map(upgradeReason) : reasons }
   const { rules, events } = verdict
   if (!Array.isArray(rules)) return verdict
   const isLong = typeof events === 'number' && events > COUNTED_EVENTS

@@ -9,7 +9,8 @@ export const adviceForMistakes: Readonly<Record<Mistake, string>> = {
     'The service lacks this route or method: compare the call with its routes. A test file can call any route, but ' +
     '--client http only those of docs/reference/compose.md.',
   redirect:
-    "A redirect does not say whether a write has succeeded. Send it with app.fetch(url, { method: 'POST', body }), and look at the response.",
+    'A redirect does not say whether a write has succeeded. ' +
+    "Send it with app.fetch(url, { method: 'POST', body }), and look at the response.",
   'bad-request':
     'The service rejects the request itself: compare its body, headers and user with what the route expects. ' +
     'In a test file, pass the body as an object: app.post encodes it as JSON.',

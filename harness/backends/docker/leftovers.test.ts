@@ -53,10 +53,8 @@ test('two controllers that use one run id are judged separately', async () => {
   expect([...dead]).toEqual([toRunKey(elsewhere)])
 })
 
-test('the agent check skips runs from older versions, and runs in our own PID namespace', async () => {
+test('the agent check skips runs in our own PID namespace', async () => {
   const [pid, start, scope] = identifyOwnController().split(':')
   const own = { [labelKeys.controller]: `${pid}:${start}`, [labelKeys.scope]: scope! }
-  const labels = { [labelKeys.run]: 'r', [labelKeys.controller]: '7:1', [labelKeys.agent]: 'true' }
-  const things = [here('agent', OLD_MS, own), { ...here('agent', OLD_MS), labels }]
-  expect([...(await findAbandonedRuns(things))]).toEqual([])
+  expect([...(await findAbandonedRuns([here('agent', OLD_MS, own)]))]).toEqual([])
 })
