@@ -13,6 +13,7 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { containsPlaceholder, EVENT_NODE, EVENT_PEER, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
+import { checkEffects } from './effects.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import { earliestStarts, findAwaitedEpisode, isBefore, roundSeconds, startsWhenPreviousEnds } from './times.ts'
 
@@ -99,6 +100,7 @@ export const checkPlan = (
     )
   const parsed = fault.schema.safeParse(plan)
   if (!parsed.success) throw new UsageErrors(formatIssues(parsed.error, [where, 'plan']))
+  checkEffects(name, fault, parsed.data)
   const [stranger] = fault.unknownNodes(parsed.data, topology)
   if (stranger !== undefined) throw new UnknownTarget(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
   const refusal = fault.refuses?.(parsed.data, topology)

@@ -8,7 +8,9 @@ import { loadPlugIns } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
+import { checkPlan } from './check.ts'
 import { findEffects } from './effects.ts'
+import { generateSchedule } from './generate.ts'
 
 const faults = await loadPlugIns('faults')
 
@@ -52,4 +54,17 @@ test.each([
 test('a fault of a user shifts the clocks by what it declares for its plan', () => {
   const effects = { clockShiftMs: (plan: Json) => -1000 * (plan as { behindS: number }).behindS }
   expect(findClockShiftMs(runWith(effects, { behindS: 3 }))).toBe(3000)
+})
+
+test.each([
+  [
+    { powerfailure: 'certain' },
+    /^fault own: effects: .*"powerfailure"; expected an object with some of powerFailure, /,
+  ],
+  [['power-failure'], /^fault own: effects: .*expected an object/],
+  [{ clockShiftMs: () => '1 s' }, /^fault own: effects\.clockShiftMs: .*expected number/],
+])('the effects %j are refused before a run, in a written and in a generated schedule', (effects, message) => {
+  const context = { faults: new Map([['own', { ...faults.get('kill')!, effects } as Fault]]), topology }
+  expect(() => checkPlan('plan', { fault: 'own', plan: { targets: 'one' } }, context)).toThrow(message)
+  expect(() => generateSchedule({ ...context, timeLimitS: 10, random: random(1) })).toThrow(message)
 })

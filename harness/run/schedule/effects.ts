@@ -3,11 +3,12 @@ import { z } from 'zod'
 import type { FaultEffects } from '../../../checkers/shared/fault-effects.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { UsageError } from '../../base/errors.ts'
 import type { Fault } from '../../plugin/fault.ts'
 
 /** The effects of one episode. For the effects that any plan of a fault may have, look at its `effects`. */
 export const findEffects = ({ effects, onlyDelays }: Fault, plan: Json): FaultEffects => {
-  const declared = Object.entries({ ...effects, onlyDelays })
+  const declared = Object.entries({ ...effects, ...(onlyDelays && { onlyDelays }) })
   return omitUndefined(
     Object.fromEntries(declared.map(([name, one]) => [name, typeof one === 'function' ? one(plan) : one])),
   )
@@ -15,8 +16,7 @@ export const findEffects = ({ effects, onlyDelays }: Fault, plan: Json): FaultEf
 
 const flag = z.literal(true)
 
-/** Users' files are loaded without a type check, and a misspelt effect would silently change verdicts. */
-export const effectsSchema = z
+const effectsSchema = z
   .strictObject({
     powerFailure: z.enum(['certain', 'possible']),
     clockShiftMs: z.number(),
@@ -30,3 +30,15 @@ export const effectsSchema = z
     atSystemCall: flag,
   } satisfies { [E in keyof FaultEffects]-?: z.ZodType<FaultEffects[E]> })
   .partial()
+
+/**
+ * Users' files are loaded without a type check, and a misspelt effect would silently change verdicts.
+ * @throws UsageError
+ */
+export const checkEffects = (name: string, fault: Fault, plan: Json): void => {
+  const [issue] = effectsSchema.safeParse(findEffects(fault, plan)).error?.issues ?? []
+  if (issue === undefined) return
+  const known = Object.keys(effectsSchema.shape).filter((one) => one !== 'onlyDelays')
+  const expected = issue.path.length === 0 ? `; expected an object with some of ${known.join(', ')}` : ''
+  throw new UsageError(`fault ${name}: ${['effects', ...issue.path].join('.')}: ${issue.message}${expected}`)
+}

@@ -11,6 +11,7 @@ import { random as stream } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
+import { checkEffects } from './effects.ts'
 import { roundSeconds } from './times.ts'
 
 /** Length of an episode and of the quiet window after it, in s, for runs of a minute or more. */
@@ -119,6 +120,7 @@ const createPlanner = ({ faults, topology, random }: ScheduleRequest) => {
     counts.set(name, nth + 1)
     const plan = drawPlan(faults.get(name)!, topology, random.fork(`${name}/${nth}`), nth)
     if ('refusal' in plan) throw new UsageError(`fault ${name}: ${plan.refusal}`)
+    checkEffects(name, faults.get(name)!, plan.plan)
     return plan.plan
   }
 }

@@ -3,6 +3,7 @@
  * `loss:percent=30`. `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is
  * the fault's main one.
  */
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -94,7 +95,7 @@ export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], t
   const fault = requirePlugIn('fault', faults, name)
   if (parts.length === 0) return fault
   const place = `fault ${formatFault(choice)}`
-  const example: Fields = Object(fault.plan(topology, random(0), 0))
+  const example = fieldsOf(fault.plan(topology, random(0), 0)) as Fields
   const isPlace = !QUANTITY.test(parts[0]!) && !parts[0]!.includes('=')
   const where = isPlace && describePlace(fault, parsePlace(parts.shift()!, topology, place), topology, place)
   const settings = parts.map((part) => {
@@ -108,7 +109,7 @@ export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], t
     )
   })
   const plan: Fault['plan'] = (...draws) => {
-    const drawn = Object.entries<Json>(Object(fault.plan(...draws)))
+    const drawn = Object.entries(fieldsOf(fault.plan(...draws)) as Fields)
     const isOfPlace = ([field]: readonly [string, Json]) => PLACE_FIELDS.includes(field)
     const given = {
       ...(where || Object.fromEntries(drawn.filter(isOfPlace))),
