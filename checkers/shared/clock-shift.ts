@@ -2,7 +2,7 @@
 import type { History } from '../core/history/history.ts'
 import { type Episode, findObservations, readEpisodes } from './fault-events.ts'
 
-export const changesClocks = ({ fault }: Episode): boolean => fault.startsWith('clock')
+export const changesClocks = ({ effects }: Episode): boolean => effects.clockShiftMs !== undefined
 
 /**
  * An upper bound of the difference between any two readings of the nodes' clocks, beyond the time that has passed, in
@@ -13,7 +13,7 @@ export const findClockShiftMs = (history: History): number => {
   if (episodes.length === 0) return 0
   const sampled = findObservations(history, 'clock').flatMap(({ offsets }) => Object.values(offsets ?? {}))
   // A short jump can fall between two samples.
-  const planned = episodes.map(({ planned }) => Number(Object(planned).ms))
+  const planned = episodes.map(({ effects }) => effects.clockShiftMs!)
   const offsets = [...sampled, ...planned].filter(Number.isFinite)
   const ahead = offsets.reduce((most, offset) => Math.max(most, offset), 0)
   const behind = offsets.reduce((least, offset) => Math.min(least, offset), 0)

@@ -259,7 +259,7 @@ describe('edge cases', () => {
       states,
       rules: { ordered: true, concurrency: 1 },
     })
-    const value = { phase: 'inject', episode: 0 }
+    const value = { phase: 'inject', episode: 0, effects: { clockShiftMs: 0 } }
     const jump: EventInput = { process: 'nemesis', type: 'info', f: 'clock-jump', time: 0, value }
     expect(judge(report)).toBe('over-limit,out-of-order')
     expect(check([jump, ...toEvents(report, 1)])).toMatchObject({
@@ -384,7 +384,7 @@ describe('what the clients asked for', () => {
         type: nth % 2 === 0 ? 'invoke' : 'ok',
         f: 'clock-jump',
         time: 0,
-        value: { phase, episode: 0, planned: { ms } },
+        value: { phase, episode: 0, effects: { clockShiftMs: ms } },
       }))
     const judgeStuck = (delayMs: number, leaseMs: number, faults: readonly EventInput[] = []) =>
       judgeCalls([add(1, 'ok', delayMs)], 'add 1, wait 9000', { leaseMs, states: { 1: 'pending' } }, faults)

@@ -43,7 +43,7 @@ const toEvents = (script: string, teams: readonly object[]): object[] => {
   const events = script.split(', ').flatMap((line): object[] => {
     if (line === 'fault') return FAULT
     if (line === '3 s') return [{ ...observe({ kind: 'note' }), tookS: 3 }]
-    if (line === 'hold') return [{ ...FAULT[0], f: 'request:delay' }]
+    if (line === 'hold') return [{ ...FAULT[0], value: { phase: 'inject', episode: 1, effects: { onlyDelays: true } } }]
     const [client = '', word = '', body] = line.split(' ')
     const [process, status, f] = [Number(client), Number(word), open.get(client)]
     open.set(client, word)

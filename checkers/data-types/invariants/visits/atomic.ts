@@ -41,8 +41,6 @@ type Variants = readonly Variant[]
 const USUAL: Variants = [plain, shifted]
 /** After faults that last longer than this, the ages of things may be other words; s. */
 const BRIEF_S = 4
-/** These faults only change the order of events. */
-const HOLDS = ['request:delay', 'request:delay-answer', 'syscall:hold']
 const MAX_ORDERS = 24
 const SHOWN_DIFFERENCES = 3
 
@@ -201,8 +199,8 @@ class VisitJudge {
     const [last, previous] = invocations.toReversed()
     if (!last || !previous || this.racing.length > 0 || isRepetition(invocations, invocations.length - 1)) return false
     return readEpisodes(this.history).some(
-      ({ fault, requestedAt, installedAt = Infinity, endedAt = Infinity }) =>
-        HOLDS.includes(fault) && (requestedAt < previous.time || installedAt < last.time) && last.time < endedAt,
+      ({ effects, requestedAt, installedAt = Infinity, endedAt = Infinity }) =>
+        effects.onlyDelays && (requestedAt < previous.time || installedAt < last.time) && last.time < endedAt,
     )
   }
 
@@ -273,7 +271,7 @@ class VisitJudge {
   private chooseRule(fits: readonly Fit[]): VisitRule {
     const { calls, racing } = this
     const unknown = calls.filter(({ outcome }) => outcome === 'info')
-    const isOnlyHeld = readEpisodes(this.history).every(({ fault }) => HOLDS.includes(fault))
+    const isOnlyHeld = readEpisodes(this.history).every(({ effects }) => effects.onlyDelays)
     // Another fault may cause an error, and a server may cancel a call whose client has given up. Neither is a race.
     if (racing.length > 0 && unknown.every((call) => isOnlyHeld && readAnswer(call).status !== NO_ANSWER)) return 'race'
     if (unknown.length > 0) return 'partial-effect'
