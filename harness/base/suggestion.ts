@@ -12,7 +12,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   check: 'analyze analyse verify validate',
   replay: 'rerun repro reproduce repeat retry',
   shrink: 'minimize minimise reduce',
-  show: 'report view open inspect log logs compare',
+  show: 'report view open inspect log logs compare runs diff',
   list: 'ls',
   init: 'new create setup install',
   clean: 'down prune rm cleanup',

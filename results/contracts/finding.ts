@@ -9,7 +9,6 @@ import { basename, join } from 'node:path'
 import { z } from 'zod'
 import { FINDING_PLAN_FILE, files, isFileOfRun } from '../store.ts'
 import { causeSchema } from './cause.ts'
-import { machine } from './machine.ts'
 import { withMigration } from './migrations.ts'
 import { runSpec } from './run.ts'
 import { storedVersions } from './versions.ts'
@@ -49,8 +48,6 @@ const currentPlan = z.strictObject({
   hunted: z
     .strictObject({ faults: z.array(z.string()).exactOptional(), withoutFaults: z.array(z.string()).exactOptional() })
     .exactOptional(),
-  /** Only older findings name their machine. */
-  exactOn: machine.exactOptional(),
   ...findingSpec.shape,
   /** The model that was promised, and the anomaly that breaks it. */
   violates: z.strictObject({
@@ -91,7 +88,6 @@ export const containersRecord = z.strictObject({
   violations: count,
   runs: count,
 })
-export type ContainersRecord = z.infer<typeof containersRecord>
 
 /** The names of a finding's files, beside a run's `history.jsonl` and `verdict.json`. */
 export const findingFiles = {

@@ -2,27 +2,13 @@
  * The machine on which a run on virtual time repeats exactly. Programs choose their code by the processor and the
  * kernel.
  */
-import { z } from 'zod'
 
-/** A subset of a run's `environment`. Older runs lack some fields. */
-export const machine = z.object({
-  platform: z.string().exactOptional().describe('such as linux/x64'),
-  processor: z.string().exactOptional().describe("the processor's model"),
-  kernel: z.string().exactOptional(),
-  node: z.string().exactOptional().describe('the version of Node that ran the clients'),
-  memory: z.string().exactOptional().describe('what the nodes of a real system saw'),
-  path: z.string().exactOptional().describe("the PATH of a program, or of the user's own clients"),
-})
-export type Machine = z.infer<typeof machine>
+/** The fields of a run's `environment` that describe it, each with its label. */
+const LABELS = { platform: '', processor: '', kernel: 'Linux ', node: 'Node ', memory: '', path: 'PATH=' } as const
 
-const LABELS = {
-  platform: '',
-  processor: '',
-  kernel: 'Linux ',
-  node: 'Node ',
-  memory: '',
-  path: 'PATH=',
-} as const
+/** Older runs lack some fields. `memory` is what the nodes saw, and `path` that of a program or of a user's clients. */
+export type Machine = { readonly [Field in keyof typeof LABELS]?: string }
+
 const FIELDS = Object.keys(LABELS) as readonly (keyof Machine)[]
 
 /** @example describeMachine({ platform: 'linux/arm64', kernel: '6.10.14' }) // 'linux/arm64, Linux 6.10.14' */

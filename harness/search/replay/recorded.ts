@@ -238,7 +238,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
     anomaly: plan.violates.anomaly,
     plan,
     settle: plan.options.settle,
-    machine: plan.exactOn ?? environment ?? {},
+    machine: environment ?? {},
     specify: (found) => ({
       ...findingToRequest(planFor(found), found.catalog),
       ...omitUndefined({ planFile }),
