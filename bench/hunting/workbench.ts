@@ -1,9 +1,11 @@
 /** Installs the projects of the benchmark into a temporary folder, and executes schism there. */
+
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
+import { codeOf } from '../../checkers/core/js-values.ts'
 import { pathInPackage } from '../../harness/base/version.ts'
 import type { StrategyAccount } from '../../harness/search/hunt/scheduler.ts'
 import type { RunSummary } from '../../harness/search/loop/coverage.ts'
@@ -80,7 +82,7 @@ const watchStore = (store: string) => {
         seen.set(folder, { changedMs, sighting })
       } catch (error) {
         // A hunt removes runs, one file after the other.
-        if (Object(error).code !== 'ENOENT') throw error
+        if (codeOf(error) !== 'ENOENT') throw error
       }
     }
     return [...seen]

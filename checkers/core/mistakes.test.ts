@@ -1,7 +1,15 @@
 /** The code that writes the error of an operation, and the code that reads it, must agree. */
 import { expect, test } from 'vitest'
 import { findOperationMistake, findSetupMistake, pickMistake, withMistake } from './mistakes.ts'
-import { formatHttpError, formatStepError, formatTimeout, isTimeout, readStepStatus } from './operation-errors.ts'
+import {
+  formatHttpError,
+  formatProgramError,
+  formatStepError,
+  formatTimeout,
+  isProgramError,
+  isTimeout,
+  readStepStatus,
+} from './operation-errors.ts'
 
 test.each([
   [200, undefined, undefined],
@@ -22,6 +30,7 @@ test.each([
 test('the errors of stored histories keep their codes', () => {
   expect([formatTimeout(1000), formatStepError(502, 'bad')]).toEqual(['timed out after 1000 ms', '502 (bad)'])
   expect([formatTimeout(1000), 'the lock timed out'].map(isTimeout)).toEqual([true, false])
+  expect([formatProgramError(13, 'no'), 'error in 13: no'].map(isProgramError)).toEqual([true, false])
   expect([502, 200].map((status) => readStepStatus(formatStepError(status, '404')))).toEqual([502, Number.NaN])
 })
 

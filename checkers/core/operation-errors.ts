@@ -14,6 +14,11 @@ export const formatHttpError = (request: string, status: number, body: string): 
 /** Also reads `HTTP 404: …` of `--client http`. The body may name other codes. */
 export const readHttpStatus = (error: string): number => Number(/^(?:HTTP|[A-Z]+ \/\S*:) (\d{3})\b/.exec(error)?.[1])
 
+/** An answer of the type `error` in Maelstrom's protocol. */
+export const formatProgramError = (code: number, text: string): string => `error ${code}: ${text}`
+
+export const isProgramError = (error: string): boolean => /^error \d+:/.test(error)
+
 /** The error of a step of a visit that has got an answer. */
 export const formatStepError = (status: number, message: string): string => `${status} (${message})`
 

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
+import { formatProgramError } from '../../checkers/core/operation-errors.ts'
 import { withRules } from '../../checkers/core/rule.ts'
 import { findSlowHostVerdict } from '../../checkers/run/slow-host.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
@@ -75,7 +76,7 @@ const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answe
   if (answer.type === 'error') {
     if (!Number.isInteger(answer.code)) throw new MalformedAnswer(answer, 'an integer as code')
     const code = answer.code as number
-    const text = `error ${code}: ${String(answer.text ?? 'no text').slice(0, 300)}`
+    const text = formatProgramError(code, String(answer.text ?? 'no text').slice(0, 300))
     throw isDefinite(code) ? new DefiniteErrorReply(code, text) : new Error(text)
   }
   const { data, error } = schema?.safeParse(answer) ?? {}

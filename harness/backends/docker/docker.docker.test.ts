@@ -81,6 +81,7 @@ describe('a docker cluster', () => {
       const failure = () => cluster.awaitReady(3_600_000, signal).catch(classifyError)
       await expect.poll(failure, { timeout: 60_000 }).toEqual({
         code: 'not-ready',
+        mistake: 'service-ended',
         message: 'toy is not ready: db (exit code 7), n1 (exit code 7) ended',
         log: ['db: bad config', 'n1: bad config'],
       })

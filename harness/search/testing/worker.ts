@@ -1,9 +1,11 @@
 /** A made-up worker for tests of searches. Each call sends some requests, and the real faults list their points. */
+
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
 import type { Recording } from '../../plugin/recording.ts'
+import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import type { CheckOptions } from '../guard/check.ts'
 import type { Hunt } from '../hunt/draw.ts'
@@ -21,7 +23,7 @@ export const hunt: Hunt = {
 export const CALL = { f: 'start', key: 0, value: { stages: ['step'] }, thread: 0, at: 0.1 }
 
 export const describeFaults = ({ schedule }: Pick<RunRecord, 'schedule'>): string =>
-  schedule.episodes.map(({ fault, plan }) => `${fault} ${Object(plan).request}`).join(' + ')
+  schedule.episodes.map(({ fault, plan }) => `${fault} ${readRequestPlan(plan).request}`).join(' + ')
 
 export interface Code {
   readonly requests: readonly string[]
@@ -51,7 +53,7 @@ const record = (run: RunRecord, sent: readonly string[], hit: readonly string[])
 
 const execute = (run: RunRecord, { requests, repeats = {}, omits = {}, doubt }: Code): RunResult => {
   const { episodes } = run.schedule
-  const named: string[] = episodes.flatMap(({ plan }) => Object(plan).request ?? [])
+  const named: string[] = episodes.flatMap(({ plan }) => readRequestPlan(plan).request ?? [])
   const hasHit = named.every((words) => requests.includes(words))
   const repeated = repeats[describeFaults(run)]
   const omitted = omits[describeFaults(run)]
