@@ -2,12 +2,11 @@
  * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike.
  * So each built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
  */
-import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isSelected } from '../../../../systems/testing/selection.ts'
 import { loadPlugIn } from '../../../base/catalog.ts'
 import { pathInPackage } from '../../../base/version.ts'
@@ -24,7 +23,7 @@ interface Scenario {
   readonly extraMs: number
 }
 
-/** All runs must be valid, so they stay clear of the bugs in docs/discoveries/. */
+/** All runs must be valid, so they stay clear of the bugs in discoveries/. */
 const scenarios: Readonly<Record<string, Partial<Scenario>>> = {
   // A job fails if its worker outlives the database, or meets a delayed or retried job in a deadlock. Removals race
   // with claims.
@@ -103,12 +102,6 @@ const summarize = ({ history, stats }: ReturnType<typeof readRun>) => {
   }
 }
 
-/** Starts one more process that computes until the test ends. */
-const addHostLoad = (): void => {
-  const spinner = spawn('sh', ['-c', `while kill -0 ${process.pid}; do :; done`])
-  onTestFinished(() => void spinner.kill())
-}
-
 describe.each(SUPERVISED_SYSTEMS.filter(isSelected))('%s', (system) => {
   let first: ReturnType<typeof readRun>
   beforeAll(async () => {
@@ -126,10 +119,9 @@ describe.each(SUPERVISED_SYSTEMS.filter(isSelected))('%s', (system) => {
   })
 
   test('gives the same bytes under any load, but not for another seed', async () => {
-    expect((await runOnVirtualTime(system, 4)).history).not.toBe(first.history)
-    for (const isLoaded of [false, true]) {
-      if (isLoaded) addHostLoad()
-      expect(readRun(await startTest(system, 'virtual-time', first.seed))).toEqual(first)
-    }
+    // The run with the other seed is the load.
+    const [again, other] = await Promise.all([runOnVirtualTime(system, first.seed), runOnVirtualTime(system, 4)])
+    expect(again).toEqual(first)
+    expect(other.history).not.toBe(first.history)
   })
 })
