@@ -16,7 +16,6 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
   ],
   'a strategy of the search lists the faults that it tries': [
     'harness/search/guard/check.ts',
-    'harness/search/guard/relatives.ts',
     'harness/search/hunt/conditions.ts',
     'harness/search/hunt/deck.ts',
     'harness/search/hunt/patterns.ts',

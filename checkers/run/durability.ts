@@ -5,6 +5,7 @@
 
 import type { Anomaly, Checker, Rule } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
+import { isProgramError } from '../core/operation-errors.ts'
 import { withRules } from '../core/rule.ts'
 import { makeVerdict } from '../shared/define-checker.ts'
 import { readPowerLosses } from '../shared/fault-effects.ts'
@@ -62,7 +63,7 @@ const findUnreadable = (history: History): Anomaly | undefined => {
   const finalAt = findPhaseStart(history, 'final')
   if (finalAt === undefined || !readEpisodes(history).some(isPowerFailure)) return undefined
   const reads = [...history.operations()].filter(({ invoke }) => invoke.time >= finalAt)
-  const last = reads.findLast(({ completion }) => /^error \d+:/.test(completion?.error ?? ''))
+  const last = reads.findLast(({ completion }) => isProgramError(completion?.error ?? ''))
   if (last === undefined || reads.some(({ outcome }) => outcome === 'ok')) return undefined
   const ns = last.invoke.time - reads[0]!.invoke.time
   const summary = `after a power failure, all reads failed for ${formatTime(ns)} (${last.completion!.error})`

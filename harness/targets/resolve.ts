@@ -5,6 +5,7 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
+import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { SystemSpec } from '../../results/contracts/run.ts'
 import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
@@ -101,7 +102,7 @@ const findSystem = async (
     return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)
   }
   const isMeantAsTest =
-    Object.values(exports).some(isTest) || ['actions', 'compose'].some((field) => field in Object(exports.default))
+    Object.values(exports).some(isTest) || ['actions', 'compose'].some((field) => field in fieldsOf(exports.default))
   if (isMeantAsTest)
     throw new UsageError(`${at(given)}: expected export default defineTest({…}), with defineTest from 'schism/test'`)
   checkDefinition('system', at(given), exports.default)

@@ -2,14 +2,12 @@
 
 import { z } from 'zod'
 import { type Cause, compareAmounts, toFieldPath } from '../../checkers/core/cause.ts'
+import { isRecord } from '../../checkers/core/js-values.ts'
 import { findOperationMistake, findSetupMistake, type Mistake } from '../../checkers/core/mistakes.ts'
 import { omitUndefined } from '../defined.ts'
 import { type Format, storedVersions } from './versions.ts'
 
 type Fields = Readonly<Record<string, unknown>>
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Runs of the virtual machine move to `docker`, which runs the same containers. */
 const FORMER_BACKENDS = new Map<unknown, string>([
@@ -51,13 +49,13 @@ const readCause = (type: unknown, summary: string): Cause => {
 
 const upgradeFinding = ({ exactOn: _, ...finding }: Fields): Fields => {
   const { violates } = finding
-  if (!isFields(violates) || typeof violates.summary !== 'string') return upgradeSpec(finding)
+  if (!isRecord(violates) || typeof violates.summary !== 'string') return upgradeSpec(finding)
   return upgradeSpec({ ...finding, violates: { cause: readCause(violates.anomaly, violates.summary), ...violates } })
 }
 
 const upgradeCi = ({ cases, ...record }: Fields): Fields => ({
   ...record,
-  cases: Array.isArray(cases) ? cases.map((one) => (isFields(one) ? nameBackend(one) : one)) : cases,
+  cases: Array.isArray(cases) ? cases.map((one) => (isRecord(one) ? nameBackend(one) : one)) : cases,
 })
 
 /** Version 1 has the mistake of a reason only in its sentence. */
@@ -75,7 +73,7 @@ const MISTAKES: Partial<Record<Mistake, RegExp>> = {
 }
 
 const upgradeReason = (reason: unknown): unknown => {
-  if (!isFields(reason) || typeof reason.message !== 'string') return reason
+  if (!isRecord(reason) || typeof reason.message !== 'string') return reason
   const { code, message } = reason
   const quotesError = code === 'broken-client' || code === 'too-few-operations'
   const errors = quotesError ? message.split(/succeeded: |last one: (?:refused with ")?/) : []
@@ -99,7 +97,7 @@ const upgradeVerdict = ({ reasons, ...rest }: Fields): Fields => {
   if (!Array.isArray(rules)) return verdict
   const isLong = typeof events === 'number' && events > COUNTED_EVENTS
   const mayBeCut = (rule: unknown): boolean =>
-    isFields(rule) && typeof rule.tested === 'number' && (isLong || rule.tested > 0)
+    isRecord(rule) && typeof rule.tested === 'number' && (isLong || rule.tested > 0)
   return { ...verdict, rules: rules.map((rule) => (mayBeCut(rule) ? { ...rule, isLowerBound: true } : rule)) }
 }
 
@@ -117,7 +115,7 @@ const steps: Partial<Record<Format, readonly ((fields: Fields) => Fields)[]>> = 
 /** Returns a schema that also reads the earlier versions of a format, and refuses the later ones. */
 export const withMigration = <T extends z.ZodType>(format: Format, schema: T) =>
   z.preprocess((value, context) => {
-    if (!isFields(value) || typeof value.version !== 'number' || !Number.isInteger(value.version)) return value
+    if (!isRecord(value) || typeof value.version !== 'number' || !Number.isInteger(value.version)) return value
     const [version, current] = [value.version, storedVersions[format]]
     if (version > current) {
       const message = `written by a newer schism (format ${version}, and this one reads up to ${current}); update schism`

@@ -3,7 +3,7 @@
  * compose file.
  */
 
-import { isRecord } from '../../../checkers/core/js-values.ts'
+import { fieldsOf, isRecord } from '../../../checkers/core/js-values.ts'
 import { parseOption } from '../../../checkers/core/options.ts'
 import { parseParameter, type RunParameters } from '../../../results/contracts/run-parameters.ts'
 import { omitUndefined } from '../../../results/defined.ts'
@@ -62,7 +62,7 @@ const checkFields = (test: TestDefinition): void => {
 
 const checkFunctions = (field: string, found: unknown): void => {
   expect(isRecord(found) && Object.keys(found).length > 0, field, 'functions by their names', found)
-  for (const [name, one] of Object.entries(Object(found))) {
+  for (const [name, one] of Object.entries(fieldsOf(found))) {
     expect(typeof one === 'function', `${field}.${name}`, 'a function', one)
     if (field === 'outside')
       expect(/^[a-z\d.-]*[a-z][a-z\d-]*$/.test(name), field, 'a host such as api.stripe.com', name)

@@ -2,9 +2,12 @@
  * The built-in faults that the engine creates itself, and the fields of their plans that it changes. No other code of
  * the engine knows such a field. `built-in.test.ts` checks all of this against the faults' schemas.
  */
+
 import { z } from 'zod'
+import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
+import type { CrashState } from '../../plugin/capabilities/disks.ts'
 import type { Targets } from './targets.ts'
 
 export type PlannedFault = Pick<PlannedEpisode, 'fault' | 'plan'>
@@ -54,3 +57,19 @@ export const readRequestPlan = (plan: Json | undefined): RequestPlan => requestP
 /** Replaces fields that `readRequestPlan` has found in an episode. */
 export const withRequestPlan = (episode: PlannedEpisode, fields: { request: string } | { times: number }) =>
   ({ ...episode, plan: { ...(episode.plan as object), ...fields } }) satisfies PlannedEpisode
+
+/**
+ * A kill leaves the same files as a power failure that keeps every change, but the changes are still not durable. A
+ * recovery that does not sync them lets later writes depend on them. Undefined if the failure loses anything.
+ */
+export const toKill = (episode: PlannedEpisode): PlannedEpisode | undefined => {
+  const { losesUnsynced, keeps = {}, ...plan } = episode.plan as { losesUnsynced?: true; keeps?: CrashState }
+  const states = new Set(Object.values(keeps))
+  return losesUnsynced && states.size === 1 && states.has('all') ? { ...episode, plan } : undefined
+}
+
+/** The same fault for every packet, in place of a share of them. Undefined if it has no share. */
+export const withAllPackets = (episode: PlannedEpisode): PlannedEpisode | undefined => {
+  const { percent = 100 } = fieldsOf(episode.plan)
+  return percent === 100 ? undefined : { ...episode, plan: { ...(episode.plan as object), percent: 100 } }
+}

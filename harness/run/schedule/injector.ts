@@ -5,7 +5,9 @@
  * not overlap in the plan never overlap in the run either: a late episode delays the next one. A fault without effect
  * is an infrastructure failure and ends the run, because a run without faults proves nothing.
  */
+
 import { setMaxListeners } from 'node:events'
+import { type Mistake, withMistake } from '../../../checkers/core/mistakes.ts'
 import { pluralize } from '../../../checkers/shared/format.ts'
 import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../results/contracts/schedule.ts'
 import { seconds, sleep } from '../../base/clock.ts'
@@ -219,7 +221,7 @@ export class Injector {
       // A failed injection may have partial effects, so it is healed too.
       if (active !== undefined) await performer.heal(active)
     } finally {
-      if (failure !== undefined) this.reportFailure(failure)
+      if (failure !== undefined) this.reportFailure(failure, active?.mistake)
     }
   }
 
@@ -242,8 +244,8 @@ export class Injector {
     for (const node of injection?.targets ?? []) this.idleUntil.set(node, startedAt + seconds(idleClients))
   }
 
-  private reportFailure(message: string): void {
-    if (!this.options.lenientFaults) throw new FaultWithoutEffect(message)
+  private reportFailure(message: string, mistake: Mistake | undefined): void {
+    if (!this.options.lenientFaults) throw withMistake(new FaultWithoutEffect(message), mistake)
     this.options.recorder.recordObservation({ kind: 'warning', message })
   }
 

@@ -3,6 +3,7 @@
  * schedule.
  */
 
+import { type Mistake, pickMistake } from '../../../checkers/core/mistakes.ts'
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../../results/defined.ts'
@@ -69,6 +70,8 @@ export interface ActiveEpisode {
   readonly event?: FiredTrigger
   readonly installMs: number
   readonly evidence: Evidence
+  /** The mistake in the test that has made the injection fail. */
+  readonly mistake?: Mistake
 }
 
 /** How long to poll for evidence of an injection or heal, ms. */
@@ -130,6 +133,7 @@ export class EpisodeRunner {
     let injection: Injection | undefined
     let installed: number | undefined
     let evidence: Evidence
+    let failure: unknown
     try {
       if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
       const deadlineMs =
@@ -146,6 +150,7 @@ export class EpisodeRunner {
       evidence = await this.pollEvidence(() => fault.observe(cluster, injected), this.findPatienceMs(number))
     } catch (error) {
       if (error instanceof StepTimeout && injection === undefined) revoke(cluster, error)
+      failure = error
       evidence = { held: false, summary: messageOf(error) }
     }
     if (aim !== undefined && event !== undefined) {
@@ -161,13 +166,7 @@ export class EpisodeRunner {
       { phase: 'injected', episode: number, targets, done, installMs, observeMs, evidence },
       evidence.held ? undefined : 'had no effect',
     )
-    return {
-      number,
-      startedAt,
-      ...omitUndefined({ injection, event }),
-      installMs,
-      evidence,
-    }
+    return { number, startedAt, ...omitUndefined({ injection, event }), installMs, evidence, ...pickMistake(failure) }
   }
 
   /** The fault's optional warning about an episode that is about to end. */

@@ -25,6 +25,7 @@ const create = (
     anomaly: anomalies.at(-1),
     calls: more.calls ?? [],
     run: {
+      system: 'etcd',
       backend: 'docker',
       workload: 'register',
       members,

@@ -12,9 +12,9 @@
  * In a storage engine, a read of garbage after a fault of the disk breaks several rules at once. They all count as that
  * read.
  */
+
 import { visitRules } from '../../../checkers/rules/visits.ts'
-import { testsProgram } from '../../../results/contracts/backends.ts'
-import type { FoundAnomaly, RunRecord } from '../../../results/contracts/run.ts'
+import type { FoundAnomaly } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { Executor, RunResult } from '../../executor/executor.ts'
@@ -23,6 +23,7 @@ import { withoutFaults } from '../../experiments/control.ts'
 import { ask, type Experiment, Experiments } from '../../experiments/experiments.ts'
 import { toTimeline } from '../minimize/timeline.ts'
 import type { Violation } from '../minimize/violation.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import { type Disturbance, findDisturbance, isSameDisturbance, isSmall } from './disturbance.ts'
 import {
   compareFailures,
@@ -48,11 +49,9 @@ export const isSameRule = (one: BrokenRule, other: BrokenRule): boolean =>
 const toLikeness = (evidence: boolean | undefined): Likeness =>
   evidence === undefined ? 'alike' : evidence ? 'same' : 'different'
 
-const isOfStore = (run: RunRecord): boolean => testsProgram(run) && run.nodes === 1
-
 interface ExperimentContext {
   readonly executor: Pick<Executor, 'run'>
-  readonly catalog: Pick<Catalog, 'faults' | 'workloads'>
+  readonly catalog: Catalog
   readonly signal: AbortSignal
 }
 
@@ -66,9 +65,10 @@ export class Causes {
 
   /** Compares one anomaly of a later violation with all of an earlier violation. */
   async compare(earlier: Violation, later: Violation, anomaly = later.anomaly): Promise<Likeness> {
-    const isDamaged = isOfStore(later.run) && this.listFaultClasses(later).includes('disk')
+    const isDamaged =
+      choosePolicy(later.run, this.context.catalog).readsDamagedFiles && this.listFaultClasses(later).includes('disk')
     const isItsGarbage = ({ type, ops }: FoundAnomaly): boolean =>
-      isDamaged && type === 'garbage-read' && ops.some((op) => anomaly.ops.includes(op))
+      isDamaged === true && type === 'garbage-read' && ops.some((op) => anomaly.ops.includes(op))
     const symptoms = [anomaly, ...later.result.verdict.anomalies.filter(isItsGarbage)]
     let best: Likeness = 'different'
     for (const one of earlier.result.verdict.anomalies.filter(({ checker }) => checker === anomaly.checker))

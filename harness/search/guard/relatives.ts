@@ -3,6 +3,7 @@
  * place and under the whole workload. A wrong fix often handles only the failure that the finding has: a reset but no
  * timeout, the next day but no other date, or a node that notices its isolation but none that has slept through it.
  */
+
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
@@ -15,6 +16,7 @@ import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { LAST_TARGETS } from '../../run/schedule/aim.ts'
+import { builtIn, faultNames } from '../../run/schedule/built-in.ts'
 import { retarget } from '../../run/schedule/targets.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { canInject, findPlannableFaults, type Hunt, possibleFaults } from '../hunt/draw.ts'
@@ -46,8 +48,8 @@ export const dependsOnTimeOfDay = ({ startDate }: RunRecord): boolean => startDa
  * Every system must survive all faults of one kind alike. To its peers, a paused node is a link that accepts
  * connections and never answers. A kill has no relatives, because a system may survive it and no power failure.
  */
-const findKind = (name: string, { acts, needs, harm }: Fault): string | undefined => {
-  if (name === 'pause') return 'links'
+const findKind = ({ acts, needs, harm, effects }: Fault): string | undefined => {
+  if (effects?.freezes) return 'links'
   if (needs.includes('requests')) return needs.includes('processes') || harm ? undefined : 'links'
   return acts === 'links' || acts === 'clock' ? acts : undefined
 }
@@ -115,7 +117,7 @@ export const listRelatives = (run: RunRecord, hunt: Hunt, catalog: Catalog): rea
     kept: readonly PlannedEpisode[],
   ): readonly RunRecord[] =>
     [...faults]
-      .filter(([name, fault]) => kind && findKind(name, fault) === kind && kept.every((one) => one.fault !== name))
+      .filter(([name, fault]) => kind && findKind(fault) === kind && kept.every((one) => one.fault !== name))
       .flatMap(([name, fault]): readonly (readonly PlannedEpisode[])[] => {
         const at = Math.max(TIMES_S.at, own.at ?? 0)
         if (fault.needs.includes('requests')) return [repeatAtRequests(name, fault, own.plan, at)]
@@ -129,15 +131,18 @@ export const listRelatives = (run: RunRecord, hunt: Hunt, catalog: Catalog): rea
   const timed = episodes.filter(({ when, until }) => !when && !until)
   const ofFaults = [...Map.groupBy(episodes, ({ fault }) => fault)].flatMap(([name, [first]]) =>
     replace(
-      findKind(name, catalog.faults.get(name)!),
+      findKind(catalog.faults.get(name)!),
       first!,
       timed.filter(({ fault }) => fault !== name),
     ),
   )
   const ofDate = dependsOnTimeOfDay(run) ? replace('clock', { plan: null }, timed) : []
   const mayFailOver =
-    episodes.length > 0 && choosePolicy(hunt, catalog).seeksFailovers && faults.has('pause') && faults.has('partition')
-  const ofReplicas = mayFailOver ? listSleepingLeaders(run, faults.has('slow'), catalog) : []
+    episodes.length > 0 &&
+    choosePolicy(hunt, catalog).seeksFailovers &&
+    faults.has(faultNames.pause) &&
+    faults.has(faultNames.partition)
+  const ofReplicas = mayFailOver ? listSleepingLeaders(run, faults.has(faultNames.slowLinks), catalog) : []
   return [...ofReplicas, ...ofFaults, ...ofDate]
     .filter((one) => hasValidSchedule(one, catalog))
     .map((one) => planRun(one, catalog))
@@ -150,17 +155,12 @@ export const listRelatives = (run: RunRecord, hunt: Hunt, catalog: Catalog): rea
 const listSleepingLeaders = (run: RunRecord, maySlow: boolean, catalog: Catalog): readonly RunRecord[] => {
   const { at, latencyMs: ms, seeds } = SLEEP
   const lengthS = Math.max(TIMES_S.for, ...run.schedule.episodes.filter((one) => one.at !== 0).map((one) => one.for))
-  const slow = { at: 0, for: at + lengthS + 1, fault: 'slow', plan: { links: { of: 'all' }, ms, jitterMs: ms / 2 } }
+  const slow = { at: 0, for: at + lengthS + 1, ...builtIn.slowLinks({ links: { of: 'all' }, ms, jitterMs: ms / 2 }) }
   const [planned] = ['leader', [run.members[0]!.name]]
     .map((targets) =>
       withEpisodes({ ...run, timeLimitS: at + lengthS - 2 }, [
-        { at, for: lengthS, fault: 'pause', plan: { targets } },
-        {
-          when: { on: 'installed', episode: 0, plus: 0.2 },
-          for: lengthS + 1,
-          fault: 'partition',
-          plan: { shape: 'isolate', targets: LAST_TARGETS },
-        },
+        { at, for: lengthS, ...builtIn.pause(targets) },
+        { when: { on: 'installed', episode: 0, plus: 0.2 }, for: lengthS + 1, ...builtIn.isolate(LAST_TARGETS) },
         ...(maySlow ? [slow] : []),
       ]),
     )

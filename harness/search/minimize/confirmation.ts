@@ -1,12 +1,12 @@
 /** Tries a finding from virtual time under other conditions, so that the report can say what it depends on. */
 
-import { testsProgram } from '../../../results/contracts/backends.ts'
 import { listErrorReasons } from '../../../results/contracts/outcome.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { ExecutedSchedule, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import type { Executor } from '../../executor/executor.ts'
 import { withSeeds } from '../../executor/reproduction.ts'
+import type { Policy } from '../policy/policy.ts'
 import type { Violation } from './violation.ts'
 
 /** The result of repeating a finding under other conditions. */
@@ -63,19 +63,16 @@ const withoutBackendAdvice = (message: string): string =>
 
 const tryInRealTime = async (
   { run, anomaly, executed, result: { activity } }: Violation,
+  backend: Policy['confirmsOn'],
   runner: Runner,
   signal: AbortSignal,
 ): Promise<ConfirmationResult> => {
-  const isProgram = testsProgram(run)
+  const isProgram = backend === 'programs'
   const place = isProgram ? 'in real time' : 'in containers'
   // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not
   // lead this time.
   const episodes = !isProgram && activity?.isLeaderInferred ? listAsExecuted(executed) : run.schedule.episodes
-  const spec = {
-    ...run,
-    schedule: { ...run.schedule, episodes },
-    backend: isProgram ? 'programs' : 'docker',
-  } as const
+  const spec = { ...run, schedule: { ...run.schedule, episodes }, backend }
   const result = await repeat(spec, { anomaly: anomaly.type, count: REAL_RUNS, runner, signal })
   if (typeof result === 'string') return { message: `not tried ${place}: ${withoutBackendAdvice(result)}` }
   const { isShown, runs } = result
@@ -103,9 +100,10 @@ const tryOnExt4 = async (
 /** Repeats a finding in containers or in real time, and under the kinder disk rules if it has the harsher ones. */
 export const confirmFinding = async (
   violation: Violation,
+  { confirmsOn }: Policy,
   runner: Runner,
   signal: AbortSignal,
 ): Promise<Confirmation> => ({
   ...(violation.run.diskRules === 'posix' && { ext4: await tryOnExt4(violation, runner, signal) }),
-  real: await tryInRealTime(violation, runner, signal),
+  real: await tryInRealTime(violation, confirmsOn, runner, signal),
 })

@@ -16,6 +16,10 @@ export const readHistoryLines = (folder: string): readonly string[] => {
 const isStopMark = (line: string): boolean =>
   line.includes('"process":"nemesis","f":"observe","value":{"kind":"stopped"')
 
+/** A user's fault may declare effects that an older run has not recorded. They change nothing in the run. */
+const isSameEvent = (before: string | undefined, now: string | undefined): boolean =>
+  before === now || (!!now?.includes('"phase":"inject"') && before === now.replace(/,"effects":\{.*\}\}\}$/, '}}'))
+
 /**
  * Describes where a replay first diverges from the history in the folder `from`. Returns undefined if it never does.
  */
@@ -25,6 +29,6 @@ export const describeDivergence = (from: string, { folder }: RunResult): string 
   const stop = lines.findIndex(isStopMark)
   const end = stop === -1 ? undefined : stop
   const [before, now] = [lines.slice(0, end), readHistoryLines(folder!).slice(0, end)]
-  const at = (before.length > now.length ? before : now).findIndex((_, nth) => before[nth] !== now[nth])
+  const at = (before.length > now.length ? before : now).findIndex((_, nth) => !isSameEvent(before[nth], now[nth]))
   return at === -1 ? undefined : `the history differs from the recorded one from event ${at} on`
 }

@@ -19,6 +19,7 @@ import { findPassingLog } from '../../experiments/neighbours.ts'
 import type { PrintLine } from '../../run/progress.ts'
 import { measureVariants } from '../guard/evidence.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'
+import { choosePolicy } from '../policy/choose.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
@@ -135,7 +136,8 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const shrinkMs = monotonicMs() - begunMs
   const minimized = { first, smallest: { ...smallest, result }, shrinkMs, measured, ...(!checked && { passingLog }) }
   const finding = await storeFinding(minimized, options)
-  const confirmation = dependsOnMachine ? await confirmFinding(smallest, executor, signal) : undefined
+  const policy = choosePolicy(smallest.run, options.catalog)
+  const confirmation = dependsOnMachine ? await confirmFinding(smallest, policy, executor, signal) : undefined
   if (isLate && !isCheap)
     printLine(`minimizing ran out of time; to continue: npx schism shrink ${quote(shortenPath(finding.folder))}`)
   return {

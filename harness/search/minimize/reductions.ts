@@ -18,6 +18,7 @@ import { readDeclaredOptions } from '../../base/options.ts'
 import type { EpisodeTimes } from '../../judge/activity.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
+import { withAllPackets } from '../../run/schedule/built-in.ts'
 import { relinkEpisodes } from './links.ts'
 import type { Violation } from './violation.ts'
 
@@ -298,11 +299,8 @@ const simplerTargetsOf = (plan: Json): readonly Json[] => {
  */
 export const faultsOnAllPackets = (run: RunRecord): readonly RunRecord[] =>
   run.schedule.episodes.flatMap((episode, place) => {
-    const { plan } = episode
-    if (typeof plan !== 'object' || plan === null || !('percent' in plan)) return []
-    if (plan.percent === 100) return []
-    const sure = { ...episode, plan: { ...plan, percent: 100 } }
-    return [withEpisodes(run, run.schedule.episodes.with(place, sure))]
+    const sure = withAllPackets(episode)
+    return sure ? [withEpisodes(run, run.schedule.episodes.with(place, sure))] : []
   })
 
 /** Variants with one episode half as long. */

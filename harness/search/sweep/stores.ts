@@ -1,9 +1,8 @@
 /** The two runs that each crash state of a storage engine gets. */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/contracts/schedule.ts'
-import type { CrashState } from '../../plugin/capabilities/disks.ts'
-import { builtIn } from '../../run/schedule/built-in.ts'
+import { type PlannedCall, toPlannedCall } from '../../../results/contracts/schedule.ts'
+import { builtIn, toKill } from '../../run/schedule/built-in.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type FaultCase, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
@@ -15,16 +14,6 @@ export const endAtFault = (script: Script): Script => ({
   calls: script.calls.filter(({ at }) => at <= script.fromS),
   after: [],
 })
-
-/**
- * A kill leaves the same files as a power failure that keeps every change, but the changes are still not durable. A
- * recovery that does not sync them lets later writes depend on them. Undefined if the failure loses anything.
- */
-const toKill = (episode: PlannedEpisode): PlannedEpisode | undefined => {
-  const { losesUnsynced, keeps = {}, ...plan } = episode.plan as { losesUnsynced?: true; keeps?: CrashState }
-  const states = new Set(Object.values(keeps))
-  return losesUnsynced && states.size === 1 && states.has('all') ? { ...episode, plan } : undefined
-}
 
 /**
  * The first writes among some calls, without anything that reads. After a kill, even SQLite may show a write that it
