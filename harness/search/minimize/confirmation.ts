@@ -1,5 +1,6 @@
 /** Tries a finding from virtual time under other conditions, so that the report can say what it depends on. */
 
+import { backendTraits } from '../../../results/contracts/backends.ts'
 import { listErrorReasons } from '../../../results/contracts/outcome.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { ExecutedSchedule, PlannedEpisode } from '../../../results/contracts/schedule.ts'
@@ -67,7 +68,7 @@ const tryInRealTime = async (
   runner: Runner,
   signal: AbortSignal,
 ): Promise<ConfirmationResult> => {
-  const isProgram = backend === 'programs'
+  const isProgram = !backendTraits[backend].runsImages
   const place = isProgram ? 'in real time' : 'in containers'
   // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not
   // lead this time.
