@@ -2,7 +2,7 @@
  * Measures the overhead of `--stop-on-violation` in a real-time run: CPU time, and the event loop delay of the thread
  * that appends events. `npm run bench -- follow [EVENTS AT THE START] [SECONDS]`
  */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
@@ -49,13 +49,9 @@ const measure = async (path: string, isChecked: boolean) => {
   return [checks, (100 * cpuSeconds()) / seconds, (index - events) / seconds, ...delaysMs]
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'schism-follow-bench-'))
-try {
-  const rows = [
-    ['alone', ...(await measure(join(folder, 'alone.jsonl'), false))],
-    ['checked', ...(await measure(join(folder, 'checked.jsonl'), true))],
-  ]
-  console.log(formatTable(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows))
-} finally {
-  rmSync(folder, { recursive: true, force: true })
-}
+using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-follow-bench-'))
+const rows = [
+  ['alone', ...(await measure(join(folder.path, 'alone.jsonl'), false))],
+  ['checked', ...(await measure(join(folder.path, 'checked.jsonl'), true))],
+]
+console.log(formatTable(['', 'checks', '% of a core', 'events/s', 'p50 delay ms', 'p99 delay ms'], rows))

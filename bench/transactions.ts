@@ -9,7 +9,7 @@
  * `Elle s` is Elle's time, recorded on a similar machine, in a warm JVM for up to 100,000 transactions. Where Elle gave
  * up, it is the time until then. Each row also times a baseline, which only converts the history into columns.
  */
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempDisposableSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { unlimited } from '../checkers/core/checker.ts'
@@ -127,15 +127,11 @@ const headings = [
 ]
 
 const main = (maxTransactions: number): void => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-transactions-'))
-  try {
-    const lines = rows
-      .filter(({ transactions }) => transactions <= maxTransactions)
-      .map((row) => formatRow(row, measureInChild(row, folder)))
-    console.log(formatTable(headings, lines))
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-transactions-'))
+  const lines = rows
+    .filter(({ transactions }) => transactions <= maxTransactions)
+    .map((row) => formatRow(row, measureInChild(row, folder.path)))
+  console.log(formatTable(headings, lines))
 }
 
 const formatRow = (

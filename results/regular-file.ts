@@ -61,17 +61,23 @@ export const openRegularFile = (path: string, rules: FileRules = {}): number => 
   }
 }
 
-/** The content of a regular file. @throws like `openRegularFile`, and for a file that is too large */
-export const readRegularFile = (path: string, rules: FileRules = {}): Buffer => {
-  const { maxBytes = MAX_BYTES } = rules
-  const descriptor = openRegularFile(path, rules)
+/** Passes the descriptor of an open file to `use`, and closes it afterwards, even after an error. */
+export const withDescriptor = <T>(descriptor: number, use: (descriptor: number) => T): T => {
   try {
-    const { size } = fstatSync(descriptor)
-    if (size > maxBytes) throw new Error(`expected at most ${maxBytes} bytes, found ${size}`)
-    return readFileSync(descriptor)
+    return use(descriptor)
   } finally {
     closeSync(descriptor)
   }
+}
+
+/** The content of a regular file. @throws like `openRegularFile`, and for a file that is too large */
+export const readRegularFile = (path: string, rules: FileRules = {}): Buffer => {
+  const { maxBytes = MAX_BYTES } = rules
+  return withDescriptor(openRegularFile(path, rules), (descriptor) => {
+    const { size } = fstatSync(descriptor)
+    if (size > maxBytes) throw new Error(`expected at most ${maxBytes} bytes, found ${size}`)
+    return readFileSync(descriptor)
+  })
 }
 
 /** The text of a regular file. @throws like `readRegularFile`, and for text that is not UTF-8 */

@@ -1,7 +1,6 @@
 /** Replaces files at once or not at all. */
 import {
   accessSync,
-  closeSync,
   constants,
   fchmodSync,
   fsyncSync,
@@ -13,15 +12,7 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { replaceFile } from './platform.ts'
-
-const withOpenFile = (path: string, flags: string, use: (file: number) => void): void => {
-  const file = openSync(path, flags)
-  try {
-    use(file)
-  } finally {
-    closeSync(file)
-  }
-}
+import { withDescriptor } from './regular-file.ts'
 
 /** Writes a temporary file, and renames it. A link at the path is replaced, not followed. */
 export const replaceContent = (path: string, chunks: Iterable<string>, mode?: number): void => {
@@ -29,7 +20,7 @@ export const replaceContent = (path: string, chunks: Iterable<string>, mode?: nu
   try {
     // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow it.
     rmSync(temporary, { force: true })
-    withOpenFile(temporary, 'wx', (file) => {
+    withDescriptor(openSync(temporary, 'wx'), (file) => {
       if (mode !== undefined) fchmodSync(file, mode)
       for (const chunk of chunks) writeFileSync(file, chunk)
       fsyncSync(file)
@@ -48,7 +39,7 @@ export const writeUserFile = (path: string, chunks: Iterable<string>): void => {
     accessSync(path, constants.W_OK)
     replaceContent(realpathSync.native(path), chunks, found.mode & 0o777)
   } else
-    withOpenFile(path, 'w', (file) => {
+    withDescriptor(openSync(path, 'w'), (file) => {
       for (const chunk of chunks) writeFileSync(file, chunk)
     })
 }

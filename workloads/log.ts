@@ -6,7 +6,7 @@
 
 import { logChecker } from '../checkers/data-types/log/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { defineWorkload, type Generator, type LogCall, type LogPoll } from '../harness/index.ts'
+import { defineWorkload, type Generator, type LogCall } from '../harness/index.ts'
 import {
   done,
   eachThread,
@@ -21,6 +21,7 @@ import {
   timeLimit,
   untilOk,
 } from '../harness/run/generators/index.ts'
+import { findNextOffsets } from './shared/keyed-logs.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }
@@ -150,14 +151,6 @@ const nextCall = (state: State, threadPositions: Positions | undefined): readonl
     { ...state, randomStream, nextMessage: nextMessage + 1 },
   ]
 }
-
-/** For each partition that returned messages, the offset after its last message. */
-const findNextOffsets = (polled: readonly LogPoll[]): readonly (readonly [number, number])[] =>
-  polled
-    .flatMap(([, messages]) => Object.entries(messages ?? {}))
-    .flatMap(([partition, messages]) =>
-      messages.length === 0 ? [] : [[Number(partition), messages.at(-1)![0] + 1] as const],
-    )
 
 /** Sends end markers to a partition until one is acknowledged. End markers are negative numbers. */
 const sendEndMarker = (partition: number): Generator<LogCall> =>

@@ -1,6 +1,7 @@
 /** Tells a running test or hunt from one that was killed. */
 import { lstatSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { HEARTBEAT_MS, SILENCE_MS } from '../../results/contracts/heartbeat.ts'
 import { readTextFile } from '../../results/regular-file.ts'
 import { wallTime } from './clock.ts'
@@ -32,9 +33,5 @@ export const markRunAsLive = (folder: string): Disposable => {
 
 export const isRunLive = (folder: string): boolean => {
   const path = join(folder, LIVE_MARK)
-  try {
-    return isAtWork(readTextFile(path, { maxBytes: 200 }), lstatSync(path).mtimeMs)
-  } catch {
-    return false
-  }
+  return tryOr(false, () => isAtWork(readTextFile(path, { maxBytes: 200 }), lstatSync(path).mtimeMs))
 }

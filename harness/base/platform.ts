@@ -11,6 +11,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:
 import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { isWindows, relativePath } from '../../results/platform.ts'
 import { collectErrorMessages } from './errors.ts'
 
@@ -198,13 +199,7 @@ export const countMemoryKills = (): number => {
   return Number(/^oom_kill (\d+)/m.exec(counters)?.[1] ?? 0)
 }
 
-export const isFile = (path: string): boolean => {
-  try {
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
+export const isFile = (path: string): boolean => tryOr(false, () => statSync(path).isFile())
 
 /**
  * The path of a local file in a Linux container that has a copy of it. Only the paths of Windows change.

@@ -1,18 +1,11 @@
 /** The forms in which programs print or send a secret. Each has a name of its own, so that their masks differ. */
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { isOrdinary, listRandomWords } from './secret-rule.ts'
 
 /** @param form such as `path:base64`; empty for the secret as it is */
 export type Spelling = readonly [form: string, text: string]
 
 export const joinForms = (...forms: readonly string[]): string => forms.filter((form) => form !== '').join(':')
-
-const decodeUrlPart = (text: string): string => {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
-}
 
 const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
 const toUnicodeEscape = (letter: string): string => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`
@@ -33,7 +26,7 @@ export const listEncodings = (text: string): readonly Spelling[] => {
     ['url2', url.replaceAll('%2F', '/')],
     ['url3', url.replaceAll(/%../g, (code) => code.toLowerCase())],
     ['form', new URLSearchParams({ '': text }).toString().slice(1)],
-    ['decoded', decodeUrlPart(text)],
+    ['decoded', tryOr(text, () => decodeURIComponent(text))],
     ['base64', bytes.toString('base64')],
     // The UTF-8 bytes read as Latin-1, which is how the secret looks when logs are cleaned.
     ['bytes', bytes.toString('latin1')],

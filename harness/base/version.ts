@@ -1,15 +1,11 @@
 /** The location and version of schism's own package. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { relativePath } from '../../results/platform.ts'
 
-const isOurs = (folder: string): boolean => {
-  try {
-    return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).name === 'schism'
-  } catch {
-    return false
-  }
-}
+const isOurs = (folder: string): boolean =>
+  tryOr(false, () => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).name === 'schism')
 
 /** The root folder of the package. The compiled file lies one level deeper than the source file. */
 const folder = ['../..', '../../..'].map((path) => join(import.meta.dirname, path)).find(isOurs)

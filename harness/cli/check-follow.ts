@@ -44,19 +44,15 @@ export const followHistory = async (inputs: readonly JudgeInput[], options: Foll
   }
   const result = await follow({ input, limits, reportMode, signal, onCheck })
   if (typeof result !== 'string') return result
-  const pool = new JudgePool(limits, reportMode, 1)
+  using pool = new JudgePool(limits, reportMode, 1)
   // Do not store the verdict: the run writes its own, which also includes infrastructure failures.
   const checkWhole = () => pool.judge({ ...input, isReadOnly: true })
-  try {
-    if (result === 'ended') return await checkWhole()
-    const last = await pool.judge({ ...input, isGrowing: true }, Math.min(limits.timeoutMs, LAST_CHECK_MS))
-    if (last.hasEnded) return await checkWhole()
-    if (last.verdict.valid === false || listErrorReasons(last.verdict).length > 0) return last
-    const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
-    return await sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
-  } finally {
-    pool.close()
-  }
+  if (result === 'ended') return await checkWhole()
+  const last = await pool.judge({ ...input, isGrowing: true }, Math.min(limits.timeoutMs, LAST_CHECK_MS))
+  if (last.hasEnded) return await checkWhole()
+  if (last.verdict.valid === false || listErrorReasons(last.verdict).length > 0) return last
+  const best = hasReason(last.verdict, 'out-of-time') ? (known ?? last) : last
+  return await sayWhatIsKnown(best, options.signal.aborted ? 'interrupted' : 'not-run')
 }
 
 const sayWhatIsKnown = async (known: JudgeResult, code: Reason['code']): Promise<JudgeResult> => {

@@ -127,7 +127,7 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     const options = { limits, output, budgetMs: args.budget, signal } as const
     return printVerdicts([followHistory(inputs, options)], output, args)
   }
-  const pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
+  using pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
   const slots = new CoreSemaphore(threads)
   if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
@@ -143,14 +143,10 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     hasViolation ||= judged.verdict.outcome === 'violation'
     return judged
   }
-  try {
-    const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
-    const conclusions = await printVerdicts(isolateUsageErrors(checks, paths), output, args)
-    savePage?.(await checks[0]!, output === 'report')
-    return conclusions
-  } finally {
-    pool.close()
-  }
+  const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
+  const conclusions = await printVerdicts(isolateUsageErrors(checks, paths), output, args)
+  savePage?.(await checks[0]!, output === 'report')
+  return conclusions
 }
 
 /** An option may fit some histories and not others. It ends the command only if all of them refuse it alike. */

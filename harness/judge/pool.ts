@@ -86,4 +86,8 @@ export class JudgePool {
   close(): void {
     void this.pool.destroy()
   }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
 }

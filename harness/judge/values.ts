@@ -21,32 +21,26 @@ function* valuesOf(
     if (wanted[f[position]!] && type[position] === at && process[position] !== NEMESIS) yield value.at(position) ?? null
 }
 
-const every = (values: Iterable<unknown>, test: (value: unknown) => boolean): boolean => {
-  for (const value of values) if (!test(value)) return false
-  return true
-}
-
 /** Whether the arguments of these operations all pass a test. */
 export const everyArgumentMatches = (
   history: History,
   names: readonly string[],
   test: (value: unknown) => boolean,
-): boolean => every(valuesOf(history, names, INVOKE), test)
+): boolean => valuesOf(history, names, INVOKE).every((value) => test(value))
 
 /** Whether the results of these operations are all null or pass a test. */
 export const everyResultMatches = (
   history: History,
   names: readonly string[],
   test: (value: unknown) => boolean,
-): boolean => every(valuesOf(history, names, OK), (value) => value === null || test(value))
+): boolean => valuesOf(history, names, OK).every((value) => value === null || test(value))
 
 /**
  * Returns a predicate for values that may have been written. A scalar only needs the right type, since a store may
  * corrupt values. A list or map must be equal, except that its keys may have become strings.
  */
 const oneOf = (put: Iterable<unknown>): ((value: unknown) => boolean) => {
-  const known = new Set<Primitive>()
-  for (const value of put) known.add(kindOf(value))
+  const known = new Set(Iterator.from(put).map(kindOf))
   return (value) => value === null || known.has(kindOf(value))
 }
 

@@ -5,8 +5,10 @@
 
 import { readFileSync } from 'node:fs'
 import { basename, extname, resolve } from 'node:path'
+import type { z } from 'zod'
 import { splitCommand } from '../../results/command-line.ts'
 import { MAX_NODES, type RunParameters } from '../../results/contracts/run-parameters.ts'
+import type { programSystem } from '../../results/contracts/user-system.ts'
 import { isClient } from '../../results/report/message-lines.ts'
 import type { Target } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
@@ -20,17 +22,6 @@ import { findOnPath, findProgramFile, findPython, isExecutable, isFile } from '.
 import type { System } from '../plugin/system.ts'
 import { containerlessSystemFields } from './containerless.ts'
 
-export interface ProgramSystem {
-  /** A file, or a command with its arguments. */
-  readonly program: string
-  /** The Maelstrom workload that the program implements. */
-  readonly workload: string
-  /** The node names, separated by commas. Default: `n0`, `n1` and so on. */
-  readonly nodeNames?: string
-  /** The system's name in results. Defaults to the file's name. */
-  readonly name?: string
-}
-
 const DEFAULT_NODES = 5
 
 /** How long a program may take to recover after the last fault. This is three times as long as Maelstrom waits. */
@@ -40,7 +31,7 @@ const RECOVERY_MS = 30_000
  * Builds a system from a Maelstrom program. Its catalog has only this workload and the applicable faults.
  * @throws UsageError
  */
-export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
+export const createProgramSystem = (given: z.infer<typeof programSystem>, catalog: Catalog) => {
   const workload = requirePlugIn('workload', catalog.programWorkloads, given.workload)
   const argv = findCommand(given.program)
   const names = given.nodeNames === undefined ? undefined : parseNodeNames(given.nodeNames)

@@ -8,6 +8,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { readRegularFile } from '../regular-file.ts'
 import { files, INDEX_FILE, LATEST, StoreError, storeFolders, withFileError, writeAtomically } from '../store.ts'
 import { type RunRow, readRunRow } from './row.ts'
@@ -103,16 +104,13 @@ const refreshEntry = (folder: string, kept: IndexEntry | undefined): IndexEntry 
   return { changedMs, row: readRunRow(folder) }
 }
 
-const read = (path: string): readonly IndexEntry[] => {
-  try {
+const read = (path: string): readonly IndexEntry[] =>
+  tryOr([], () => {
     const [first = '', runs = ''] = readRegularFile(path).toString().split('\n')
     const head = JSON.parse(first) as IndexHeader
     const isWhole = head.version === VERSION && head.sha256 === sha256(runs)
     return isWhole ? (JSON.parse(runs) as readonly IndexEntry[]) : []
-  } catch {
-    return []
-  }
-}
+  })
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 

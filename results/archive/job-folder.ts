@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { ciFiles } from '../ci/files.ts'
 import { withForwardSlashes } from '../platform.ts'
 
@@ -15,14 +16,12 @@ export const listNearbyJobs = (): readonly string[] => {
     if (isJobFolder(folder)) return [folder]
     if (folder === dirname(folder)) break
   }
-  try {
-    return readdirSync('.')
+  // Without a readable folder, the caller reports the run as missing.
+  return tryOr([], () =>
+    readdirSync('.')
       .map((name) => resolve(name))
-      .filter(isJobFolder)
-  } catch {
-    // The caller then reports the run as missing.
-    return []
-  }
+      .filter(isJobFolder),
+  )
 }
 
 /** How the paths of a run, of a hunt's plan and of a new finding begin within a job's folder. */

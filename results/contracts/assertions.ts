@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path'
 import { z } from 'zod'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { readRegularFile } from '../regular-file.ts'
 
 export const ASSERTIONS_FILE = 'assertions.json'
@@ -17,11 +18,8 @@ const expectedAssertion = z.object({
 export type ExpectedAssertion = Readonly<z.infer<typeof expectedAssertion>>
 
 /** Reads the file in a run's `logs` folder. It only guides hunts, so a missing or damaged file gives an empty list. */
-export const readExpectedAssertions = (logs: string): readonly ExpectedAssertion[] => {
-  try {
+export const readExpectedAssertions = (logs: string): readonly ExpectedAssertion[] =>
+  tryOr([], () => {
     const text = readRegularFile(join(logs, ASSERTIONS_FILE), { maxBytes: 2 ** 24 }).toString()
     return z.array(expectedAssertion).parse(JSON.parse(text))
-  } catch {
-    return []
-  }
-}
+  })

@@ -1,6 +1,5 @@
 /** Formats in which a history is a folder, with files for each client. */
-import { closeSync, readFileSync } from 'node:fs'
-import { openRegularFile } from '../regular-file.ts'
+import { readRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 import type { EventSink, FormatName } from './format.ts'
 
@@ -24,11 +23,4 @@ export interface FolderFormat {
  * @throws StoreError
  */
 export const readWholeFile = (path: string): Buffer =>
-  withFileError(path, 'cannot be read', () => {
-    const file = openRegularFile(path)
-    try {
-      return readFileSync(file)
-    } finally {
-      closeSync(file)
-    }
-  })
+  withFileError(path, 'cannot be read', () => readRegularFile(path, { maxBytes: Infinity }))

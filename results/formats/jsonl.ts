@@ -3,6 +3,7 @@
  * `value`, `node`, `servedBy` and `error`. Unknown fields are ignored with a note.
  */
 
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { type EventSink, excerpt, type HistoryFormat, type RawEvent } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { type EventFields, eventFieldNames, toEvent } from './jepsen.ts'
@@ -31,12 +32,7 @@ export const jsonl: HistoryFormat = {
 /** The slow path: parses one line with `JSON.parse`. */
 const parseLineSlowly = (line: string, source: ByteSource, sink: EventSink): RawEvent | undefined => {
   if (line.trim() === '') return undefined
-  let parsed: unknown
-  try {
-    parsed = JSON.parse(line)
-  } catch {
-    throw new FormatError(`found ${excerpt(line)}: expected one JSON object`)
-  }
+  const parsed: unknown = tryOr(undefined, () => JSON.parse(line))
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw new FormatError(`found ${excerpt(line)}: expected one JSON object`)
   const map: EventFields = parsed

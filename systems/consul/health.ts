@@ -2,9 +2,10 @@
  * Readiness and leader checks for Consul. It is ready when all servers report the same leader, know each other, and
  * answer a consistent read. During a partition, two servers may both claim to be the leader.
  */
-import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
+import type { Cluster, System } from '../../harness/index.ts'
+import { findPrimaries } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
+import { createNodeQuery } from '../shared/node-query.ts'
 import { API_PORT, ConsulApi } from './api.ts'
 
 const READY_LIMIT_MS = 500
@@ -53,12 +54,4 @@ export const findUnreadyReason = ({ consul, raft }: AgentSelfReply['Stats'], exp
 }
 
 /** Queries one server on a new connection. @throws errors prefixed with the server's name */
-const queryServer = <T>(
-  node: ClusterNode,
-  limits: TimeoutOptions,
-  question: (api: ConsulApi, signal: AbortSignal) => Promise<T>,
-): Promise<T> =>
-  prefixErrorsWithNode(
-    node,
-    withConnection(() => new ConsulApi(node), limits, question),
-  )
+const queryServer = createNodeQuery((node) => new ConsulApi(node))

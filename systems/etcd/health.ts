@@ -4,8 +4,9 @@
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
-import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
+import { findPrimaries } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
+import { createNodeQuery } from '../shared/node-query.ts'
 import { EtcdGateway, type MembersReply, type RangeReply, type StatusReply, toBase64 } from './gateway.ts'
 
 const READY_LIMIT_MS = 500
@@ -57,12 +58,4 @@ const status = (gateway: EtcdGateway, limit: AbortSignal): Promise<StatusReply> 
   gateway.call('/v3/maintenance/status', {}, limit)
 
 /** Queries one member on a new connection. Errors are prefixed with the member's name. */
-export const queryMember = <T>(
-  node: ClusterNode,
-  limits: TimeoutOptions,
-  question: (gateway: EtcdGateway, signal: AbortSignal) => Promise<T>,
-): Promise<T> =>
-  prefixErrorsWithNode(
-    node,
-    withConnection(() => new EtcdGateway(node), limits, question),
-  )
+export const queryMember = createNodeQuery((node) => new EtcdGateway(node))

@@ -4,6 +4,7 @@
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
+import { createNodeQuery } from '../shared/node-query.ts'
 import { RabbitConnection } from './connection.ts'
 import { QUEUE_NAME, queryNode, type RabbitNodeState } from './control.ts'
 import { QUEUE_TYPE_FILE } from './nodes.ts'
@@ -12,6 +13,8 @@ const READY_LIMIT_MS = 3000
 const LEADER_LIMIT_MS = 500
 /** The timeout for enabling feature flags. It is long because some flags migrate data. */
 const FEATURES_LIMIT_MS = 60_000
+
+const withClient = createNodeQuery((node) => RabbitConnection.open(node))
 
 export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void> => {
   const limits = { limitMs: READY_LIMIT_MS, signal }
@@ -24,14 +27,7 @@ export const ready = async (cluster: Cluster, signal: AbortSignal): Promise<void
       name: node.name,
       ...(await prefixErrorsWithNode(node, queryNode(node, 'state', limit))),
     })
-    await prefixErrorsWithNode(
-      node,
-      withConnection(
-        () => RabbitConnection.open(node),
-        limits,
-        async () => {},
-      ),
-    )
+    await withClient(node, limits, async () => {})
   }
   const reason = findUnreadyReason(states)
   if (reason !== undefined) throw new Error(reason)

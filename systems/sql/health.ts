@@ -1,6 +1,7 @@
 /** Asks the servers of SQL databases whether they accept writes, and for their time. */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
+import { findPrimaries, type TimeoutOptions } from '../shared/health.ts'
+import { createNodeQuery } from '../shared/node-query.ts'
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 
@@ -12,15 +13,7 @@ export const createHealthChecks = (
   { isWritable, clock }: Dialect,
   open: (node: ClusterNode, limitMs: number) => Promise<Connection>,
 ) => {
-  const withNode = <T>(
-    node: ClusterNode,
-    limits: TimeoutOptions,
-    work: (connection: Connection) => Promise<T>,
-  ): Promise<T> =>
-    prefixErrorsWithNode(
-      node,
-      withConnection(() => open(node, limits.limitMs), limits, work),
-    )
+  const withNode = createNodeQuery((node, { limitMs }) => open(node, limitMs))
   /** Runs a query on a new connection and returns the first row. Errors are prefixed with the node's name. */
   const ask = async (node: ClusterNode, question: Statement, limits: TimeoutOptions): Promise<Row> =>
     (await withNode(node, limits, (connection) => connection.run(question)))[0] ?? []

@@ -1,6 +1,7 @@
 /** Tarantool is ready when all instances follow each other, and the primary commits a synchronous transaction. */
-import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
+import type { Cluster, System } from '../../harness/index.ts'
+import { findPrimaries } from '../shared/health.ts'
+import { createNodeQuery } from '../shared/node-query.ts'
 import { TarantoolConnection } from './connection.ts'
 
 const READY_LIMIT_MS = 1000
@@ -39,12 +40,4 @@ export const wallTime: NonNullable<System['wallTime']> = async (node, _, signal)
   return { ms: seconds * 1000, withinMs: 0 }
 }
 
-const ask = <T>(
-  node: ClusterNode,
-  limits: { readonly limitMs: number; readonly signal: AbortSignal },
-  question: (connection: TarantoolConnection) => Promise<T>,
-): Promise<T> =>
-  prefixErrorsWithNode(
-    node,
-    withConnection(() => TarantoolConnection.open(node, limits), limits, question),
-  )
+const ask = createNodeQuery((node, limits) => TarantoolConnection.open(node, limits))

@@ -95,12 +95,11 @@ export class ZooKeeperSession {
   }
 
   private async greet(sessionMs: number): Promise<void> {
-    const answer = new Promise<JuteReader>((resolve, reject) => {
-      this.opened = { resolve, reject }
-    })
+    const answer = Promise.withResolvers<JuteReader>()
+    this.opened = answer
     const connectRequest = new JuteWriter().int(0).long(0n).int(sessionMs).long(0n).bytes(Buffer.alloc(16))
     this.socket.write(connectRequest.bool(false).frame())
-    const greeting = await answer
+    const greeting = await answer.promise
     greeting.int()
     const timeoutMs = greeting.int()
     if (timeoutMs <= 0) {

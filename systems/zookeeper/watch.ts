@@ -45,10 +45,7 @@ export const openWatch = async (context: ClientContext): Promise<Client<WatchCal
  * of earlier transactions.
  */
 const startWatch = async (session: ZooKeeperSession, isMixed: boolean): Promise<BufferedWatch> => {
-  let begin = (_: { readonly watch: BufferedWatch; readonly from: number }): void => {}
-  const begun = new Promise<Parameters<typeof begin>[0]>((resolve) => {
-    begin = resolve
-  })
+  const { promise: begun, resolve: begin } = Promise.withResolvers<{ watch: BufferedWatch; from: number }>()
   const fail = (error: Error): unknown => begun.then(({ watch }) => watch.fail(error))
   session.onClose = fail
   session.onChange = (path) => {

@@ -29,13 +29,11 @@ const CALLS_PER_ASSIGNMENT = 64
 const CATCH_UP_ONE_IN = 3
 
 /** For each key, the offset after the last message that a poll returned. */
-const findNextOffsets = (polls: readonly LogPoll[]): OffsetsByKey =>
-  new Map(
-    polls
-      .flatMap(([, messages]) => Object.entries(messages ?? {}))
-      .filter(([, messages]) => messages.length > 0)
-      .map(([key, messages]) => [Number(key), messages.at(-1)![0] + 1]),
-  )
+export const findNextOffsets = (polls: readonly LogPoll[]): readonly (readonly [number, number])[] =>
+  polls
+    .flatMap(([, messages]) => Object.entries(messages ?? {}))
+    .filter(([, messages]) => messages.length > 0)
+    .map(([key, messages]) => [Number(key), messages.at(-1)![0] + 1])
 
 /** The key of an acknowledged send, and the offset after its message. */
 export const findEndOffset = ([[, key, placed]]: readonly [LogSend]): readonly [number, number] => [
@@ -94,7 +92,7 @@ export const generateSendsAndPolls = (state: SendPollState): Generator<LogCall> 
       const [key, end] = findEndOffset(event.value)
       unread.set(key, Math.max(end, unread.get(key) ?? end))
     } else if (event.f === 'poll') {
-      const next = findNextOffsets(event.value)
+      const next = new Map(findNextOffsets(event.value))
       positions.set(thread, new Map([...(positions.get(thread) ?? []), ...next]))
       for (const [key, offset] of next) if (offset >= (unread.get(key) ?? 0)) unread.delete(key)
     }
@@ -148,7 +146,7 @@ const read = (reader: Reader): Generator<LogCall> => ({
     if (event.type === 'invoke') return this
     const { ends, unfinished, assigned } = reader
     if (event.type === 'ok' && event.f === 'assign') return read({ ...reader, assigned: event.value.length })
-    const nextOffsets = event.type === 'ok' && event.f === 'poll' ? findNextOffsets(event.value) : undefined
+    const nextOffsets = event.type === 'ok' && event.f === 'poll' ? new Map(findNextOffsets(event.value)) : undefined
     const [batch, rest] = [unfinished.slice(0, assigned), unfinished.slice(assigned)]
     // Without progress, move this batch to the back and try the other keys first.
     if (!batch.some(([key, offset]) => (nextOffsets?.get(key) ?? offset) > offset))

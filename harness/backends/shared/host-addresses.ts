@@ -6,6 +6,7 @@ import { getServers } from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { formatIpv4 } from '../../base/addresses.ts'
 
 export interface HostAddresses {
@@ -100,10 +101,4 @@ const parseIpv6Route = ([target, length = '', , , gateway, , , , , device]: read
   return ranges.map((range) => ({ device, range }))
 }
 
-const readIfPresent = (path: string): string => {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
-}
+const readIfPresent = (path: string): string => tryOr('', () => readFileSync(path, 'utf8'))

@@ -1,6 +1,7 @@
 /** Recognizes schism's own output among the user's files. It is no part of an image, a mount or a build's identity. */
 import { fstatSync, lstatSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { isSchismOutput } from '../../../results/store.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 
@@ -26,7 +27,6 @@ export const isOwnOutput = (path: string, found: Stats): boolean => {
 /** Also true for a folder that has nothing else, such as `results` with the store `results/runs`. */
 export const hasOnlyOwnOutput = (path: string, found = lstatSync(path)): boolean => {
   if (isOwnOutput(path, found)) return true
-  let names: readonly string[] = []
-  if (found.isDirectory()) collectErrorMessages(() => (names = readdirSync(path)))
+  const names = found.isDirectory() ? tryOr([], () => readdirSync(path)) : []
   return names.length > 0 && names.every((name) => hasOnlyOwnOutput(join(path, name)))
 }

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { computeDigest } from '../../base/digest.ts'
-import { collectErrorMessages } from '../../base/errors.ts'
 import { isFile } from '../../base/platform.ts'
 import { isGitHistory } from '../shared/git-history.ts'
 import { isWithin, listOutermost } from '../shared/maelstrom/project.ts'
@@ -93,12 +93,9 @@ const sandboxDigests = new WeakMap<ProgramSandbox, string>()
  * @param mounts the local files that the nodes get
  * @param sandbox that of a program or of the user's own clients, which run from the files of this host
  */
-export const digestBuild = (plan: object, mounts: readonly string[], sandbox?: ProgramSandbox): string | undefined => {
-  let digest: string | undefined
-  collectErrorMessages(() => {
+export const digestBuild = (plan: object, mounts: readonly string[], sandbox?: ProgramSandbox): string | undefined =>
+  tryOr(undefined, () => {
     const ofSandbox = sandbox ? (sandboxDigests.get(sandbox) ?? digestSandbox(sandbox)) : ''
     if (sandbox) sandboxDigests.set(sandbox, ofSandbox)
-    digest = computeDigest(JSON.stringify(plan), digestTrees(mounts), ofSandbox)
+    return computeDigest(JSON.stringify(plan), digestTrees(mounts), ofSandbox)
   })
-  return digest
-}

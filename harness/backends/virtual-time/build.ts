@@ -1,11 +1,11 @@
 /** Builds the supervisor from its C sources on first use, and keeps it in the user's cache. */
 import { execFile } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { cacheFolder } from '../../base/cache-folder.ts'
+import { computeDigest } from '../../base/digest.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { findOnPath, isFile } from '../../base/platform.ts'
 
@@ -39,12 +39,7 @@ const listSources = (): readonly string[] =>
     .filter((path) => isFile(path) && !path.endsWith('.md'))
     .toSorted()
 
-const digestSources = (key: string): string =>
-  listSources()
-    .reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256'))
-    .update(key)
-    .digest('hex')
-    .slice(0, 16)
+const digestSources = (key: string): string => computeDigest(...listSources().map((file) => readFileSync(file)), key)
 
 const findOrBuild = async (key: string, flags: readonly string[]): Promise<string> => {
   const folder = join(cacheFolder('virtual-time'), digestSources(key))

@@ -1,6 +1,6 @@
 /** Finds the setting of the kernel that denies user namespaces to the supervisor. */
 import { readFileSync } from 'node:fs'
-import { collectErrorMessages } from '../../base/errors.ts'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 
 const SETTINGS = [
   { name: 'user.max_user_namespaces', denies: '0', allows: '15000', owner: 'the kernel' },
@@ -12,13 +12,8 @@ const SETTINGS = [
 /** What the supervisor says if it does not get a user namespace, or the rights in one (jails/sandbox.c). */
 const DENIED = /namespace|[ug]id_map|setgroups/
 
-const readSetting = (name: string): string => {
-  let value = ''
-  collectErrorMessages(() => {
-    value = readFileSync(`/proc/sys/${name.replace('.', '/')}`, 'utf8').trim()
-  })
-  return value
-}
+const readSetting = (name: string): string =>
+  tryOr('', () => readFileSync(`/proc/sys/${name.replace('.', '/')}`, 'utf8').trim())
 
 /** Adds the remedy to an error of the supervisor, if a setting explains it. */
 export const withRemedy = (error: string): string => {

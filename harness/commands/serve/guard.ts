@@ -36,8 +36,8 @@ export const authorizeRequest = (asking: RequestFields, gate: ServerIdentity): A
   if (host === undefined || !isOwnHost(host, gate))
     return refused(403, 'unrecognized Host header: open the address that "schism serve" printed')
   if (!methods.includes(method)) return refused(405, `method not allowed: expected ${methods.join(', ')}`)
-  const address = parsed(url)
-  if (address === undefined || !url.startsWith('/')) return refused(400, 'invalid address: expected a path')
+  const address = URL.parse(url, 'http://here')
+  if (address === null || !url.startsWith('/')) return refused(400, 'invalid address: expected a path')
   const { pathname, searchParams } = address
   const given = searchParams.get('token')
   if (given !== null) {
@@ -62,14 +62,6 @@ const refused = (status: 400 | 401 | 403 | 405, says: string): AccessDecision =>
 })
 
 const wrongToken = 'the token is missing or wrong: open the address that "schism serve" printed'
-
-const parsed = (url: string): URL | undefined => {
-  try {
-    return new URL(url, 'http://here')
-  } catch {
-    return undefined
-  }
-}
 
 /** The cookie's name includes the port, because browsers share cookies among all ports of a host. */
 const cookieName = ({ port }: ServerIdentity): string => `schism-${port}`

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import type { RunDifference } from '../../../results/archive/difference.ts'
 import type { RunIndex } from '../../../results/archive/index.ts'
 import type { RunRow } from '../../../results/archive/row.ts'
@@ -240,10 +241,4 @@ const indexPage = async (hasJob: boolean): Promise<HttpResponse> => {
 const reportPage = (body: string | Buffer, page: PageFiles): HttpResponse =>
   htmlResponse(body, `sandbox allow-scripts; frame-ancestors 'none'; ${reportPolicy(page)}`)
 
-const decodePart = (part: string): string | undefined => {
-  try {
-    return decodeURIComponent(part)
-  } catch {
-    return undefined
-  }
-}
+const decodePart = (part: string): string | undefined => tryOr(undefined, () => decodeURIComponent(part))

@@ -10,51 +10,37 @@ import { outcomes } from '../../../results/contracts/outcome.ts'
 import type { RunResult } from '../executor.ts'
 import type { RunInputs } from './inputs.ts'
 
-export interface Session extends RunInputs {
-  readonly id: string
-  /** The coordinator's command, as shown in messages. */
-  readonly title: string
-  readonly backends: readonly BackendName[]
-  /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
-  readonly store: string
-  /** `stopping`: workers interrupt their runs, and still send the results. */
-  readonly state: 'running' | 'stopping' | 'ended'
-  /** The workers that must take no more runs, each with the reason. */
-  readonly excluded: Readonly<Record<string, string>>
-  /** Whether only workers with `--allow-code` can execute its runs. */
-  readonly needsPermission: boolean
-  /** Whether its runs on virtual time, if any, include real systems. Those need more of the kernel than programs do. */
-  readonly hasServers?: boolean | undefined
-  /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
-  readonly sequence: number
-  /** For each worker, the last `clockMs` that the coordinator has read from its heartbeat. */
-  readonly workerClocks: Readonly<Record<string, number>>
-  /** How many jobs the coordinator has sent. Jobs are numbered consecutively. */
-  readonly sentJobs: number
-  /** The ids of the jobs that have no result yet. */
-  readonly openJobs: readonly string[]
-}
-
 const texts = z.record(z.string(), z.string())
 
 export const sessionSchema = z.object({
   id: z.string().regex(/^\w+$/),
+  /** The coordinator's command, as shown in messages. */
   title: z.string(),
   schism: z.string(),
   files: texts,
   commit: z.string().optional(),
-  variables: z.array(z.string()).optional(),
-  backends: z.array(z.enum(backendNames)),
+  variables: z.array(z.string()).readonly().optional(),
+  backends: z.array(z.enum(backendNames)).readonly(),
+  /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
   store: z.string(),
+  /** `stopping`: workers interrupt their runs, and still send the results. */
   state: z.enum(['running', 'stopping', 'ended']),
+  /** The workers that must take no more runs, each with the reason. */
   excluded: texts,
+  /** Whether only workers with `--allow-code` can execute its runs. */
   needsPermission: z.boolean(),
+  /** Whether its runs on virtual time, if any, include real systems. Those need more of the kernel than programs do. */
   hasServers: z.boolean().optional(),
+  /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
   sequence: z.int(),
+  /** For each worker, the last `clockMs` that the coordinator has read from its heartbeat. */
   workerClocks: z.record(z.string(), z.number()),
+  /** How many jobs the coordinator has sent. Jobs are numbered consecutively. */
   sentJobs: z.int(),
-  openJobs: z.array(z.string()),
-}) satisfies z.ZodType<Session>
+  /** The ids of the jobs that have no result yet. */
+  openJobs: z.array(z.string()).readonly(),
+}) satisfies z.ZodType<RunInputs>
+export type Session = Readonly<z.infer<typeof sessionSchema>>
 
 const workerState = z.object({
   id: z.string(),

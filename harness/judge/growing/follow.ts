@@ -41,15 +41,11 @@ export interface FollowOptions {
  * @throws UsageError for invalid options; an Error on a bug in a checker
  */
 export const follow = async (following: FollowOptions): Promise<JudgeResult | 'ended' | 'aborted'> => {
-  const pool = new JudgePool(following.limits, following.reportMode, 1)
+  using pool = new JudgePool(following.limits, following.reportMode, 1)
   const { signal } = following
   // On abort, do not wait for a running check.
   const aborted = once(signal, 'abort').then(() => 'aborted' as const)
-  try {
-    return await Promise.race([checkRepeatedly(following, pool), aborted])
-  } finally {
-    pool.close()
-  }
+  return await Promise.race([checkRepeatedly(following, pool), aborted])
 }
 
 const checkRepeatedly = async ({ input, limits, signal, onCheck }: FollowOptions, pool: JudgePool) => {

@@ -9,6 +9,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Call } from '../../../checkers/core/history/history.ts'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import type { CallChoices, Json } from '../../../checkers/shared/fault-events.ts'
 import { binarySearch } from '../../../checkers/shared/sorting.ts'
@@ -176,11 +177,7 @@ export class Inputs {
 
   /** Evaluates an input as if only the first `length` calls had ended. Undefined if it throws. */
   private attempt(source: InputSource, id: number, values: readonly number[], length: number) {
-    try {
-      return this.evaluate(source, id, values, this.calls.slice(0, length), random(id))
-    } catch {
-      return undefined
-    }
+    return tryOr(undefined, () => this.evaluate(source, id, values, this.calls.slice(0, length), random(id)))
   }
 
   private evaluate(

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTcpServer, type Socket } from 'node:net'
 import { Duplex, Transform } from 'node:stream'
 import { text as readText } from 'node:stream/consumers'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { createCertificates } from '../../base/certificates.ts'
 import { BrokenClient, messageOf } from '../../base/errors.ts'
 import { describeErrorLocation, GUEST_PROGRAM } from '../../base/source-places.ts'
@@ -12,11 +13,7 @@ import type { OutsideHost, ReceivedRequest } from './types.ts'
 
 const parseBody = (text: string, type = ''): unknown => {
   if (type.includes('urlencoded')) return Object.fromEntries(new URLSearchParams(text))
-  try {
-    return JSON.parse(text || 'null')
-  } catch {
-    return text
-  }
+  return tryOr(text, () => JSON.parse(text || 'null'))
 }
 
 /** Takes the marks of the fault `request:error` out of the bytes that arrive. */

@@ -4,6 +4,7 @@
  * answers that it has got.
  */
 import { copyValue } from '../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { random } from '../../base/random.ts'
 import { isLanguageError, listVariants } from './checks.ts'
@@ -102,13 +103,8 @@ function* listChanges(answer: Received, isBodyRead: boolean): Generator<Received
 }
 
 /** A query may parse the text of a response itself. */
-const parseText = ({ response, body }: Received): unknown => {
-  try {
-    return response && typeof body === 'string' ? JSON.parse(body) : body
-  } catch {
-    return body
-  }
-}
+const parseText = ({ response, body }: Received): unknown =>
+  response && typeof body === 'string' ? tryOr(body, () => JSON.parse(body)) : body
 
 /**
  * Whether some other answer makes the query fail. That stays unproven for a query that uses a driver. Call it only at

@@ -4,6 +4,7 @@
  */
 import { realpathSync, statSync } from 'node:fs'
 import { dirname, resolve, sep } from 'node:path'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { quote } from '../../../results/command-line.ts'
 import { findSubnetConflict, readOwnAddresses } from '../../backends/shared/host-addresses.ts'
 import type { NodeSpec } from '../../plugin/container.ts'
@@ -147,11 +148,6 @@ const listMounts = (
   })
 }
 
-const findRealPath = (path: string): string => {
-  try {
-    // Plain `realpathSync` resolves `..` in a symlink's target lexically, unlike the kernel.
-    return realpathSync.native(path)
-  } catch {
-    return resolve(path)
-  }
-}
+const findRealPath = (path: string): string =>
+  // Plain `realpathSync` resolves `..` in a symlink's target lexically, unlike the kernel.
+  tryOr(resolve(path), () => realpathSync.native(path))

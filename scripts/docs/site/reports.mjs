@@ -1,6 +1,6 @@
 /** Renders the reports that the site embeds with the current build of schism, so that their design is current. */
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { read, root, write } from '../../../docs/.vitepress/files.mjs'
@@ -40,11 +40,7 @@ const render = (name, project) => {
 
 export const writeReports = () => {
   for (const name of Object.keys(reports)) {
-    const project = mkdtempSync(join(tmpdir(), 'schism-site-'))
-    try {
-      write(`docs/public/generated/${name}.html`, render(name, project))
-    } finally {
-      rmSync(project, { recursive: true, force: true })
-    }
+    using project = mkdtempDisposableSync(join(tmpdir(), 'schism-site-'))
+    write(`docs/public/generated/${name}.html`, render(name, project.path))
   }
 }

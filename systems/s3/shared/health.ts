@@ -1,6 +1,7 @@
 /** Creates the buckets of a run, checks that a node serves them, and removes them. */
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
 import { prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
+import { createNodeQuery } from '../../shared/node-query.ts'
 import { type Access, Bucket } from './bucket.ts'
 import { hasCode, S3Error } from './errors.ts'
 import type { Login } from './signature.ts'
@@ -33,15 +34,12 @@ export const checkCluster = async ({ nodes }: Cluster, access: Access, signal: A
 /** Returns if each node in turn overwrites one object, and all nodes read each of these writes. */
 export const checkAgreement = async ({ nodes }: Cluster, access: Access, signal: AbortSignal): Promise<void> => {
   const key = 'ready/all'
-  const useBucket = <T>(node: ClusterNode, work: (bucket: Bucket, limit: AbortSignal) => Promise<T>) =>
-    prefixErrorsWithNode(
-      node,
-      withConnection(() => new Bucket(node, access, false), { limitMs: READY_LIMIT_MS, signal }, work),
-    )
+  const query = createNodeQuery((node) => new Bucket(node, access, false))
+  const limits = { limitMs: READY_LIMIT_MS, signal }
   for (const writer of nodes) {
-    await useBucket(writer, (bucket, limit) => bucket.put(key, writer.name, {}, limit))
+    await query(writer, limits, (bucket, limit) => bucket.put(key, writer.name, {}, limit))
     for (const reader of nodes) {
-      const found = await useBucket(reader, (bucket, limit) => bucket.get(key, limit))
+      const found = await query(reader, limits, (bucket, limit) => bucket.get(key, limit))
       if (found?.content !== writer.name)
         throw new Error(`${reader.name}: does not return the object that ${writer.name} wrote`)
     }

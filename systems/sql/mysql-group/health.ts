@@ -5,7 +5,8 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
-import { findPrimaries, prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
+import { findPrimaries } from '../../shared/health.ts'
+import { createNodeQuery } from '../../shared/node-query.ts'
 import type { Row, Connection as SqlConnection } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { Connection } from '../mariadb/connection.ts'
@@ -46,18 +47,13 @@ const administer = (
   limitMs: number,
   signal: AbortSignal,
 ): Promise<readonly Row[]> =>
-  prefixErrorsWithNode(
-    node,
-    withConnection(
-      () => Connection.open(node, undefined, { user: ADMIN }),
-      { limitMs, signal },
-      async (connection) => {
-        let rows: readonly Row[] = []
-        for (const text of statements) rows = await connection.run({ name: '', text })
-        return rows
-      },
-    ),
-  )
+  queryAsAdmin(node, { limitMs, signal }, async (connection) => {
+    let rows: readonly Row[] = []
+    for (const text of statements) rows = await connection.run({ name: '', text })
+    return rows
+  })
+
+const queryAsAdmin = createNodeQuery((node) => Connection.open(node, undefined, { user: ADMIN }))
 
 /** If the flag stayed on, the node's next join would start a second group. An aborted check may have left it on. */
 const NO_BOOTSTRAP = 'SET GLOBAL group_replication_bootstrap_group = OFF'

@@ -29,9 +29,9 @@ type Send = (letter: string, body?: Buffer | string) => void
 
 /** A connection to a node. It has no local socket until `attach` is called. */
 export class Stream {
+  private readonly opening = Promise.withResolvers<string | undefined>()
   /** Resolves with undefined once the node accepts the connection, or with an error code such as `ECONNREFUSED`. */
-  readonly opened: Promise<string | undefined>
-  private resolveOpened: (failure: string | undefined) => void = () => {}
+  readonly opened: Promise<string | undefined> = this.opening.promise
   private socket: Socket | undefined
   /** Frames that arrived before `attach`. */
   private early: (readonly [letter: string, body: Buffer])[] = []
@@ -42,11 +42,7 @@ export class Stream {
   constructor(
     private readonly send: Send,
     private readonly forget: () => void,
-  ) {
-    this.opened = new Promise((resolve) => {
-      this.resolveOpened = resolve
-    })
-  }
+  ) {}
 
   /**
    * Joins an open stream with a local socket, which must allow half-open connections.
@@ -86,10 +82,10 @@ export class Stream {
 
   receive(letter: string, body: Buffer): void {
     const { socket } = this
-    if (letter === 'C') this.resolveOpened(undefined)
+    if (letter === 'C') this.opening.resolve(undefined)
     if (letter === 'R') {
       this.isOver = true
-      this.resolveOpened(body.toString())
+      this.opening.resolve(body.toString())
       this.forget()
     }
     if (socket === undefined) this.early.push([letter, body])

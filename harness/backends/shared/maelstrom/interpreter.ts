@@ -1,14 +1,11 @@
 /** Reads a script's shebang line. The kernel reports a missing interpreter as if the script itself were missing. */
 import { existsSync, readFileSync } from 'node:fs'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 
 /** The interpreter and its arguments; empty if the file has no `#!` line or cannot be read. */
 export const readInterpreter = (file: string): readonly string[] => {
-  try {
-    const line = /^#!(.*)/.exec(readFileSync(file).toString('utf8', 0, 256))?.[1]
-    return line?.trim().split(/\s+/) ?? []
-  } catch {
-    return []
-  }
+  const line = tryOr(undefined, () => /^#!(.*)/.exec(readFileSync(file).toString('utf8', 0, 256))?.[1])
+  return line?.trim().split(/\s+/) ?? []
 }
 
 /** Explains why starting a command failed with ENOENT. */

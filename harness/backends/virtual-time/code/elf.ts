@@ -4,6 +4,7 @@
  */
 import { readSync } from 'node:fs'
 import { inflateSync, zstdDecompressSync } from 'node:zlib'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 
 export type Processor = 'x86-64' | 'arm64'
 
@@ -96,12 +97,10 @@ export class Elf {
     const bytes = this.read(readWord(header, 24), size)
     if ((header.readUInt32LE(8) & COMPRESSED) === 0) return bytes
     const decompress = bytes.length >= 4 && bytes.readUInt32LE(0) === ZSTD ? zstdDecompressSync : inflateSync
-    try {
-      return decompress(bytes.subarray(COMPRESSION_HEADER_SIZE), { maxOutputLength: MAX_SECTION })
-    } catch {
-      // Only debugging information is compressed, and schism can do without it.
-      return Buffer.alloc(0)
-    }
+    // Only debugging information is compressed, and schism can do without it.
+    return tryOr(Buffer.alloc(0), () =>
+      decompress(bytes.subarray(COMPRESSION_HEADER_SIZE), { maxOutputLength: MAX_SECTION }),
+    )
   }
 
   private read(position: number, size: number): Buffer {

@@ -3,6 +3,7 @@
  * changes the steps of a run. So the verdict of such a run must not count.
  */
 import { z } from 'zod'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { readRegularFile } from '../../../../results/regular-file.ts'
 
 /** Where a node has the script. It writes its reports beside it. */
@@ -56,12 +57,9 @@ const reportLine = z.tuple([z.string(), z.boolean()])
  * Returns nothing if the node has written no reports, or has damaged them.
  * @param root the node's root folder on this host
  */
-export const readNodeCoverage = (root: string): readonly (readonly [string, boolean])[] => {
-  try {
+export const readNodeCoverage = (root: string): readonly (readonly [string, boolean])[] =>
+  tryOr([], () => {
     const report = readRegularFile(`${root}${COVERAGE_SCRIPT_PATH}.jsonl`, { root })
     const lines = `${report}`.trimEnd().split('\n')
     return lines.map((line) => reportLine.parse(JSON.parse(line)))
-  } catch {
-    return []
-  }
-}
+  })

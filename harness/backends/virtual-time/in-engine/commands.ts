@@ -1,8 +1,9 @@
 /** Finds out what a `--program` or a client program needs in a job container, and refuses one that cannot run there. */
-import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs'
+import { accessSync, constants, openSync, readSync } from 'node:fs'
 import { basename, delimiter, dirname, extname, isAbsolute, join, resolve } from 'node:path'
 import { splitCommand } from '../../../../results/command-line.ts'
 import { isInside } from '../../../../results/platform.ts'
+import { withDescriptor } from '../../../../results/regular-file.ts'
 import { collectErrorMessages } from '../../../base/errors.ts'
 import { isFile } from '../../../base/platform.ts'
 import type { Target } from '../../backend.ts'
@@ -59,12 +60,7 @@ export const listCommandWords = ({ spec: { userSystem }, source }: Target, cwd =
 
 const readHead = (file: string): Buffer => {
   const head = Buffer.alloc(HEAD_BYTES)
-  const fd = openSync(file, 'r')
-  try {
-    return head.subarray(0, readSync(fd, head))
-  } finally {
-    closeSync(fd)
-  }
+  return withDescriptor(openSync(file, 'r'), (fd) => head.subarray(0, readSync(fd, head)))
 }
 
 /** Names the platform that a program was built for; undefined for any other file. */

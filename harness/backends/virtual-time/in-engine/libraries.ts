@@ -5,10 +5,11 @@
  * Each program's own loader does the search, as for `ldd`. So RPATH, LD_LIBRARY_PATH and the loader's cache count
  * exactly as they do when the program starts.
  */
-import { closeSync, openSync, readFileSync, realpathSync } from 'node:fs'
+import { openSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { execaSync } from 'execa'
-import { collectErrorMessages } from '../../../base/errors.ts'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
+import { withDescriptor } from '../../../../results/regular-file.ts'
 import { DEBIAN_GLIBC, isFile } from '../../../base/platform.ts'
 import { Elf, readString } from '../code/elf.ts'
 import { toMergedPath } from './files.ts'
@@ -30,19 +31,13 @@ const SYSTEM_FOLDER = /^(\/usr)?\/lib/
 const LOADER_CACHE = '/etc/ld.so.cache'
 
 /** Returns the loader that a file names; '' for a dynamic file without one, undefined for any other file. */
-const readLoader = (file: string): string | undefined => {
-  let loader: string | undefined
-  collectErrorMessages(() => {
-    const fd = openSync(file, 'r')
-    try {
+const readLoader = (file: string): string | undefined =>
+  tryOr(undefined, () =>
+    withDescriptor(openSync(file, 'r'), (fd) => {
       const elf = new Elf(fd)
-      if (elf.has('.dynamic')) loader = readString(elf.readSection('.interp').bytes, 0)
-    } finally {
-      closeSync(fd)
-    }
-  })
-  return loader
-}
+      return elf.has('.dynamic') ? readString(elf.readSection('.interp').bytes, 0) : undefined
+    }),
+  )
 
 export interface Search {
   readonly cwd?: string

@@ -1,4 +1,5 @@
 /** The timeline's text: tooltips, bar labels, and descriptions for screen readers. */
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { describeFault, type FaultView } from '../../run-events.ts'
 import { formatDuration, formatSeconds, printableLine } from '../../text.ts'
 import { formatTransaction } from '../../transactions.ts'
@@ -17,12 +18,8 @@ export const formatEncodedTransaction = (input: string, output: string): string 
   // A completion repeats its invocation, with the values that were read.
   const json = output.startsWith('[[') ? output : input
   if (!json.startsWith('[[')) return undefined
-  try {
-    return formatTransaction(JSON.parse(json), 120)
-  } catch {
-    // The report has only the beginning of a very long value.
-    return undefined
-  }
+  // The report has only the beginning of a very long value.
+  return tryOr(undefined, () => formatTransaction(JSON.parse(json), 120))
 }
 
 /** Returns the label of an operation's bar, such as `k: write 5`, `read → 7` or `append x 1 · r y [1]`. */
