@@ -3,11 +3,10 @@
  * branches that start from a snapshot. It fails below 95 %, and needs root and Docker.
  */
 import { execa } from 'execa'
-import { pathInPackage } from '../harness/base/version.ts'
 import { shop } from './hunting/applications.ts'
 import type { Project, Subject } from './hunting/bug.ts'
 import { buildRealImages } from './hunting/real-images.ts'
-import { Workbench } from './hunting/workbench.ts'
+import { type Workbench, withWorkbench } from './hunting/workbench.ts'
 
 const MIN_SHARE = 0.95
 /** The runs reach into the second level, where nodes are stopped and their files change most. */
@@ -48,11 +47,8 @@ const subjects: readonly Subject[] = [
 ]
 
 const names = process.argv.slice(3)
-const interruption = new AbortController()
-process.on('SIGINT', () => interruption.abort())
-const workbench = new Workbench(pathInPackage('.'), interruption.signal)
 
-const measure = async (subject: Subject): Promise<string> => {
+const measure = async (workbench: Workbench, subject: Subject): Promise<string> => {
   const { document, outcome, sightings } = await workbench.execute({
     ...subject,
     argv: ['hunt', ...subject.argv, ...HUNT],
@@ -65,12 +61,7 @@ const measure = async (subject: Subject): Promise<string> => {
   return [`${restored} of ${branches.length} branches from a snapshot; ${outcome}`, ...found].join('\n  ')
 }
 
-try {
+await withWorkbench(async (workbench) => {
   for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name)))
-    console.log(`${subject.name}: ${await measure(subject)}`)
-} catch (error) {
-  if (!interruption.signal.aborted) throw error
-  process.exitCode = 130
-} finally {
-  workbench.remove()
-}
+    console.log(`${subject.name}: ${await measure(workbench, subject)}`)
+})

@@ -15,7 +15,7 @@ import { readFinding } from '../harness/run/request.ts'
 import type { FindingStatus } from '../results/contracts/finding.ts'
 import type { Bug } from './hunting/bug.ts'
 import { bugs } from './hunting/bugs.ts'
-import { Workbench } from './hunting/workbench.ts'
+import { type Workbench, withWorkbench } from './hunting/workbench.ts'
 
 const EDITS = resolve(pathInPackage('corpus/benchmark/edits'))
 /** This share of the real fixes must pass. */
@@ -27,12 +27,9 @@ const { values, positionals } = parseArgs({
   options: { findings: { type: 'string' }, edits: { type: 'string', default: 'refactoring,timing,wrong-fix,fix' } },
 })
 const names = positionals.length > 0 ? positionals : readdirSync(EDITS)
-const interruption = new AbortController()
-process.on('SIGINT', () => interruption.abort())
-const bench = new Workbench(pathInPackage('.'), interruption.signal)
 
 /** Returns whether the check exits with 0. */
-const checkEdit = async ({ name, subject }: Bug, edit: string, file: string): Promise<boolean> => {
+const checkEdit = async (bench: Workbench, { name, subject }: Bug, edit: string, file: string): Promise<boolean> => {
   const cwd = await bench.install(subject.project!)
   const env = { GIT_CEILING_DIRECTORIES: dirname(cwd) }
   const apply = (...more: string[]) =>
@@ -50,7 +47,7 @@ const checkEdit = async ({ name, subject }: Bug, edit: string, file: string): Pr
 }
 
 const [bugsLeft, fixes]: [boolean[], boolean[]] = [[], []]
-try {
+await withWorkbench(async (bench) => {
   for (const bug of bugs.filter(({ name }) => names.includes(name))) {
     const file = resolve(values.findings ?? bench.folder, bug.name, 'finding.json')
     const argv = ['hunt', ...bug.subject.argv, '--jobs=1', '--keep', file]
@@ -60,14 +57,9 @@ try {
     const odds = measured ? `${measured.violations} of ${measured.runs} variants show it` : 'not measured'
     console.log(`${bug.name}: ${schedule.calls?.length ?? 'all'} calls, ${schedule.episodes.length} faults, ${odds}`)
     for (const edit of values.edits.split(','))
-      (edit === 'fix' ? fixes : bugsLeft).push(await checkEdit(bug, edit, file))
+      (edit === 'fix' ? fixes : bugsLeft).push(await checkEdit(bench, bug, edit, file))
   }
   const [hidden, passed] = [bugsLeft.filter(Boolean).length, fixes.filter(Boolean).length]
   console.log(`exit code 0: ${hidden} of ${bugsLeft.length} edits that leave a bug, ${passed} of ${fixes.length} fixes`)
   if (hidden > 0 || passed < FIXES_TO_PASS * fixes.length) process.exitCode = 1
-} catch (error) {
-  if (!interruption.signal.aborted) throw error
-  process.exitCode = 130
-} finally {
-  bench.remove()
-}
+})

@@ -81,8 +81,7 @@ export const createRegisterService =
     let written = 0
     const nextValue = (): number => (values === undefined ? ++written : random(values))
     const replicaOf = (client: number, behind: number): ReadonlyMap<unknown, unknown> => {
-      const replica = replicas.get(client) ?? { applied: 0, state: new Map() }
-      replicas.set(client, replica)
+      const replica = replicas.getOrInsertComputed(client, () => ({ applied: 0, state: new Map() }))
       while (replica.applied < log.length - behind) replica.state.set(...log[replica.applied++]!)
       return replica.state
     }

@@ -125,8 +125,7 @@ const measure = async (workbench: Workbench, opened: Measurement): Promise<boole
     .filter(({ subject, seed }) => !hunts.some((one) => one.subject === subject.name && one.seed === seed))
   const warm = new Map<string, Promise<unknown>>()
   const execute = async (subject: Subject, seed: number): Promise<string> => {
-    if (!warm.has(subject.name)) warm.set(subject.name, warmUp(workbench, subject))
-    await warm.get(subject.name)
+    await warm.getOrInsertComputed(subject.name, () => warmUp(workbench, subject))
     // A saved hunt must serve all bugs of its subject, whichever were asked for.
     const isOfSubject = (bug: Bug) => bug.subject.name === subject.name
     const hunted = await hunt(

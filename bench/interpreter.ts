@@ -4,7 +4,7 @@
  *
  *   npm run bench -- interpreter
  */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Call } from '../checkers/core/history/history.ts'
@@ -23,35 +23,31 @@ const THREADS = [1, 5, 64, 1000]
 const client: Client = { invoke: async ({ value }) => value, close: async () => {} }
 
 const measureController = async (threads: number): Promise<number> => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-bench-'))
-  try {
-    const clock = realClock()
-    const recorder = new Recorder({
-      clock,
-      log: new HistoryLog(join(folder, files.history)),
-      onEvent: () => {},
-      onWriteError: (error) => {
-        throw error
-      },
-    })
-    const interpreter = new Interpreter<Call>({
-      threads,
-      clock,
-      open: async () => client,
-      nodeOf: (thread) => `n${(thread % 5) + 1}`,
-      safe: new Set(),
-      timeoutMs: 5000,
-      record: (event) => recorder.record(event),
-    })
-    const calls = mix<Call>(stream(1), [repeat({ f: 'read', value: null }), repeat({ f: 'write', value: 42 })])
-    const generator = timeLimit(seconds(600), limit(OPERATIONS, calls))
-    const begun = monotonicMs()
-    await interpreter.run(generator, new AbortController().signal)
-    recorder.close()
-    return OPERATIONS / ((monotonicMs() - begun) / 1000)
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
+  const clock = realClock()
+  const recorder = new Recorder({
+    clock,
+    log: new HistoryLog(join(folder.path, files.history)),
+    onEvent: () => {},
+    onWriteError: (error) => {
+      throw error
+    },
+  })
+  const interpreter = new Interpreter<Call>({
+    threads,
+    clock,
+    open: async () => client,
+    nodeOf: (thread) => `n${(thread % 5) + 1}`,
+    safe: new Set(),
+    timeoutMs: 5000,
+    record: (event) => recorder.record(event),
+  })
+  const calls = mix<Call>(stream(1), [repeat({ f: 'read', value: null }), repeat({ f: 'write', value: 42 })])
+  const generator = timeLimit(seconds(600), limit(OPERATIONS, calls))
+  const begun = monotonicMs()
+  await interpreter.run(generator, new AbortController().signal)
+  recorder.close()
+  return OPERATIONS / ((monotonicMs() - begun) / 1000)
 }
 
 const measureBareLoop = async (threads: number): Promise<number> => {

@@ -4,7 +4,7 @@
  * Needs redis-server, and is meant for two cores.
  */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -13,8 +13,8 @@ import { formatTable, median } from './measure.ts'
 
 const RUNS = 800
 const ROUNDS = 5
-const cwd = mkdtempSync(join(tmpdir(), 'schism-bench-'))
-const spawnOptions = { cwd, env: { TMPDIR: join(cwd, 'tmp') } }
+using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
+const spawnOptions = { cwd: folder.path, env: { TMPDIR: join(folder.path, 'tmp') } }
 mkdirSync(spawnOptions.env.TMPDIR)
 const queue = await startQueue()
 const startWorkers = (count: number) =>
@@ -61,5 +61,4 @@ try {
   console.log(`median ratio: ${median(rounds.map(([, , ratio]) => ratio)).toFixed(2)}`)
 } finally {
   await queue.stop()
-  rmSync(cwd, { recursive: true })
 }

@@ -5,7 +5,7 @@
  *
  * All runs are copies of one recorded run. Results are medians of several rounds.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serve } from '../harness/commands/serve/server.ts'
@@ -18,36 +18,32 @@ const ROUNDS = 5
 
 const main = async (): Promise<void> => {
   const [count = '10000'] = process.argv.slice(3)
-  const store = mkdtempSync(join(tmpdir(), 'schism-serve-bench-'))
-  try {
-    generate(store, Number(count))
-    const cold = await measure(() => {
-      rmSync(join(store, INDEX_FILE), { force: true })
-      new RunIndex(store).rows()
-    })
-    const warm = await measure(() => new RunIndex(store).rows())
-    const open = new RunIndex(store)
-    open.rows()
-    const again = await measure(() => open.rows())
-    const every = await measure(() => listRuns(store).map(({ folder }) => readRunRow(folder)))
-    const first = await measure(() => fetchFirstTable(store))
-    const row = (subject: string, { ms, cpuMs }: Timing) => [subject, ms, cpuMs, `${(every.cpuMs / cpuMs).toFixed(1)}×`]
-    console.log(`${count} runs, medians of ${ROUNDS}; how many times less work than reading all files`)
-    console.log(
-      formatTable(
-        ['', 'ms', 'cpu ms', 'ratio'],
-        [
-          row('all files of all runs', every),
-          row('no index yet: read and index', cold),
-          row('with the index', warm),
-          row('while it serves', again),
-          row('schism serve, start to first table', first),
-        ],
-      ),
-    )
-  } finally {
-    rmSync(store, { recursive: true })
-  }
+  using store = mkdtempDisposableSync(join(tmpdir(), 'schism-serve-bench-'))
+  generate(store.path, Number(count))
+  const cold = await measure(() => {
+    rmSync(join(store.path, INDEX_FILE), { force: true })
+    new RunIndex(store.path).rows()
+  })
+  const warm = await measure(() => new RunIndex(store.path).rows())
+  const open = new RunIndex(store.path)
+  open.rows()
+  const again = await measure(() => open.rows())
+  const every = await measure(() => listRuns(store.path).map(({ folder }) => readRunRow(folder)))
+  const first = await measure(() => fetchFirstTable(store.path))
+  const row = (subject: string, { ms, cpuMs }: Timing) => [subject, ms, cpuMs, `${(every.cpuMs / cpuMs).toFixed(1)}×`]
+  console.log(`${count} runs, medians of ${ROUNDS}; how many times less work than reading all files`)
+  console.log(
+    formatTable(
+      ['', 'ms', 'cpu ms', 'ratio'],
+      [
+        row('all files of all runs', every),
+        row('no index yet: read and index', cold),
+        row('with the index', warm),
+        row('while it serves', again),
+        row('schism serve, start to first table', first),
+      ],
+    ),
+  )
 }
 
 /** Wall-clock time and CPU time, in ms. */

@@ -4,7 +4,7 @@
  * all of them equally.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { mkdtempDisposableSync, readdirSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { formatTable, median, writeLines } from './measure.ts'
@@ -19,10 +19,10 @@ interface Case {
 }
 
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
-const folder = mkdtempSync(join(tmpdir(), 'schism-bench-'))
+using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
 
 const writeSmallHistory = (): string => {
-  const path = join(folder, 'small.jsonl')
+  const path = join(folder.path, 'small.jsonl')
   writeLines(path, (write) => {
     for (let value = 0; value < 25; value++)
       for (const f of ['write', 'read'])
@@ -50,7 +50,7 @@ const cases: readonly Case[] = [
   { name: '--help', argv: [bin, '--help'], goal: 4 },
   { name: 'check, one small history', argv: [bin, 'check', writeSmallHistory()], goal: 4 },
   ...listEtcdCases(etcd),
-  { name: 'test, simulated second', argv: [bin, 'test', ...simulation, '--store', folder] },
+  { name: 'test, simulated second', argv: [bin, 'test', ...simulation, '--store', folder.path] },
 ]
 
 /** Node does not report the CPU time of a child process, so this uses the shell's `time`. */
@@ -66,7 +66,6 @@ const measure = ({ name, argv }: Case) => {
 }
 
 const rounds = Array.from({ length: ROUNDS }, () => cases.map(measure))
-rmSync(folder, { recursive: true })
 
 const rows = cases.map(({ name, goal }, at) => [
   name,

@@ -2,7 +2,7 @@
  * `npm run bench -- suite CHECKOUT…`: the processor time of `npm test` in each checkout, side by side. Each needs its
  * dependencies. It gets an empty cache, as on a new machine, and the time includes the build. It needs root.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
@@ -13,11 +13,11 @@ import { formatTable } from './measure.ts'
 const { SCHISM_START_DATE: _, ...inherited } = process.env
 
 const measure = async (checkout: string) => {
-  const cache = mkdtempSync(join(tmpdir(), 'schism-bench-'))
+  using cache = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
   const time = new ProcessorTime()
   try {
     const [file, ...words] = time.wrap(['npm', 'test'])
-    const env = { ...inherited, XDG_CACHE_HOME: cache, SCHISM_EVERY_TEST: 'true' }
+    const env = { ...inherited, XDG_CACHE_HOME: cache.path, SCHISM_EVERY_TEST: 'true' }
     const { failed, all } = await execa(file!, words, {
       cwd: checkout,
       env,
@@ -32,7 +32,6 @@ const measure = async (checkout: string) => {
     return { checkout, tests: all.match(/^ *Tests +(.*)$/m)?.[1] ?? 'none', seconds: time.seconds }
   } finally {
     await time.remove()
-    rmSync(cache, { recursive: true, force: true })
   }
 }
 

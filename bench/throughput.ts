@@ -13,7 +13,7 @@ import { pathInPackage } from '../harness/base/version.ts'
 import { shop } from './hunting/applications.ts'
 import type { Project, Subject } from './hunting/bug.ts'
 import { warmUp } from './hunting/trials.ts'
-import { type Execution, Workbench } from './hunting/workbench.ts'
+import { type Execution, withWorkbench } from './hunting/workbench.ts'
 
 const sqlite: Project = { name: 'sqlite', source: 'examples/storage', install: async () => {} }
 const ladybug: Project = {
@@ -67,10 +67,7 @@ const summarize = ({ document, usedS, outcome }: Execution, units: RegExp, tookM
 }
 
 const names = process.argv.slice(3)
-const interruption = new AbortController()
-process.on('SIGINT', () => interruption.abort())
-const workbench = new Workbench(pathInPackage('.'), interruption.signal)
-try {
+await withWorkbench(async (workbench) => {
   for (const subject of subjects.filter(({ name }) => names.length === 0 || names.includes(name))) {
     await warmUp(workbench, subject)
     const argv = ['hunt', ...subject.argv, '--seed=1', '--jobs=1', '--shrink=1ms']
@@ -78,9 +75,4 @@ try {
     const execution = await workbench.execute({ ...subject, argv }, (_, usedS) => usedS >= DEFAULT_HUNT_S)
     console.table({ [subject.name]: summarize(execution, subject.units, performance.now() - begunMs) })
   }
-} catch (error) {
-  if (!interruption.signal.aborted) throw error
-  process.exitCode = 130
-} finally {
-  workbench.remove()
-}
+})

@@ -155,8 +155,7 @@ class Simulation {
   }
 
   private list(key: number): { push(value: number, at: number): void } {
-    const known = this.elements.get(key) ?? { values: [], at: [] }
-    this.elements.set(key, known)
+    const known = this.elements.getOrInsertComputed(key, () => ({ values: [], at: [] }))
     return {
       push: (value, at) => {
         known.values.push(value)

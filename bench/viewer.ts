@@ -3,7 +3,7 @@
  * paint, the cost of clicks and the frame times of the timeline. `npm run bench -- viewer [OPERATIONS] [ROUNDS]`; needs
  * /usr/bin/chromium.
  */
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
@@ -22,24 +22,19 @@ const FRAMES = 90
 const main = async (): Promise<void> => {
   const operations = Number(process.argv[3] ?? 1_000_000)
   const rounds = Number(process.argv[4] ?? 3)
-  const folder = mkdtempSync(join(tmpdir(), 'schism-viewer-'))
-  const browser = await chromium.launch({
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-viewer-'))
+  await using browser = await chromium.launch({
     executablePath: '/usr/bin/chromium',
     args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-background-networking'],
   })
-  try {
-    for (const kind of kinds) {
-      const path = join(folder, `${kind}.html`)
-      const made = runInChildProcess<Measures>(import.meta.filename, kind, String(operations), path)
-      const opened: Measures[] = []
-      for (let round = 0; round < rounds; round++) opened.push(await open(browser, path))
-      const seen = Object.keys(opened[0]!).map((name) => [name, median(opened.map((one) => one[name]!))])
-      const rows = [...Object.entries(made), ['report MB', statSync(path).size / 1e6], ...seen]
-      console.log(`${formatTable([kind, String(operations)], rows)}\n`)
-    }
-  } finally {
-    await browser.close()
-    rmSync(folder, { recursive: true })
+  for (const kind of kinds) {
+    const path = join(folder.path, `${kind}.html`)
+    const made = runInChildProcess<Measures>(import.meta.filename, kind, String(operations), path)
+    const opened: Measures[] = []
+    for (let round = 0; round < rounds; round++) opened.push(await open(browser, path))
+    const seen = Object.keys(opened[0]!).map((name) => [name, median(opened.map((one) => one[name]!))])
+    const rows = [...Object.entries(made), ['report MB', statSync(path).size / 1e6], ...seen]
+    console.log(`${formatTable([kind, String(operations)], rows)}\n`)
   }
 }
 

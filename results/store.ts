@@ -24,6 +24,7 @@ import {
 import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { codeOf } from '../checkers/core/js-values.ts'
+import { tryOr } from '../checkers/core/try-or.ts'
 import { toStoredEvent } from './contracts/history-migration.ts'
 import type { RunRecord, VerdictRecord } from './contracts/run.ts'
 import { linkFolder, replaceLink } from './platform.ts'
@@ -175,13 +176,7 @@ const isRunFolder = (folder: string): boolean =>
   })
 
 /** What cannot be read may be the user's. */
-const isProven = (test: () => boolean): boolean => {
-  try {
-    return test()
-  } catch {
-    return false
-  }
-}
+const isProven = (test: () => boolean): boolean => tryOr(false, test)
 
 export const writeRun = (folder: string, run: RunRecord): void => writeJson(folder, files.run, run)
 

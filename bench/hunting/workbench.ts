@@ -157,14 +157,25 @@ export class Workbench {
 
   /** Returns the folder of the project. */
   install(project: Project): Promise<string> {
-    if (!this.installed.has(project)) {
+    return this.installed.getOrInsertComputed(project, () => {
       const folder = join(this.folder, project.name)
       cpSync(pathInPackage(project.source), folder, { recursive: true })
-      this.installed.set(
-        project,
-        project.install(folder).then(() => folder),
-      )
-    }
-    return this.installed.get(project)!
+      return project.install(folder).then(() => folder)
+    })
+  }
+}
+
+/** Passes a workbench for this checkout to `work`, and removes it afterwards. Ctrl-C ends it with exit code 130. */
+export const withWorkbench = async (work: (workbench: Workbench) => Promise<void>): Promise<void> => {
+  const interruption = new AbortController()
+  process.on('SIGINT', () => interruption.abort())
+  const workbench = new Workbench(pathInPackage('.'), interruption.signal)
+  try {
+    await work(workbench)
+  } catch (error) {
+    if (!interruption.signal.aborted) throw error
+    process.exitCode = 130
+  } finally {
+    workbench.remove()
   }
 }

@@ -125,8 +125,7 @@ export const listDiskStates = (
 ): readonly DiskState[] => {
   const key = JSON.stringify([changes, mayLoseAcknowledged])
   if (knownStates.size > MAX_KNOWN) knownStates.clear()
-  if (!knownStates.has(key)) knownStates.set(key, computeDiskStates(changes, mayLoseAcknowledged))
-  return knownStates.get(key)!
+  return knownStates.getOrInsertComputed(key, () => computeDiskStates(changes, mayLoseAcknowledged))
 }
 
 /** The recoveries from most crash states sync the same changes, and each one is searched for new places. */

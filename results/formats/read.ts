@@ -4,10 +4,10 @@
  * location.
  */
 
-import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
+import { openSync, readdirSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { codeOf } from '../../checkers/core/js-values.ts'
-import { openRegularFile } from '../regular-file.ts'
+import { openRegularFile, withDescriptor } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 import { HistoryAssembler } from './assembler.ts'
 import { cobra } from './cobra.ts'
@@ -75,14 +75,11 @@ export const readRunHistory = (path: string, options: ReadOptions = {}) => {
   return readAndClose(file, path, options)
 }
 
-const readAndClose = (file: number, path: string, options: ReadOptions) => {
-  try {
+const readAndClose = (file: number, path: string, options: ReadOptions) =>
+  withDescriptor(file, () => {
     const fill: FillBuffer = (buffer, from, maxBytes) => readSync(file, buffer, from, maxBytes, null)
     return readFrom(options.isGrowing ? fillWithWholeLines(file) : fill, path, options)
-  } finally {
-    closeSync(file)
-  }
-}
+  })
 
 /** Reads a history from standard input, which can be consumed only once. @throws FormatError */
 export const readStandardInput = (options: ReadOptions = {}) =>

@@ -12,11 +12,7 @@ const cache = join(import.meta.dirname, '../../node_modules/.cache/schism-page')
 const known = new Map<string, Promise<PageFiles>>()
 
 /** Returns a page's script, style and worker script, memoized by folder. The default is the report page. */
-export const pageFiles = (folder = report): Promise<PageFiles> => {
-  const files = known.get(folder) ?? found(folder)
-  known.set(folder, files)
-  return files
-}
+export const pageFiles = (folder = report): Promise<PageFiles> => known.getOrInsertComputed(folder, found)
 
 const found = async (folder: string): Promise<PageFiles> => {
   const read = (name: string) => readFile(join(folder, name), 'utf8')

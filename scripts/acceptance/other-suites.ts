@@ -3,7 +3,7 @@
  * and then in a jail on virtual time, and lists those that pass only natively. Both sides have no IPv6 and no route,
  * like a container of schism. It needs root and `PACKAGES`.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
@@ -71,30 +71,26 @@ const NATIVE = `ip link set lo up && sysctl -qw net.ipv6.conf.all.disable_ipv6=1
 
 /** Returns the tests that pass natively, and those of them that do not pass on virtual time. */
 const compareSuite = async (suite: string) => {
-  const folder = mkdtempSync('/var/tmp/schism-suite-')
-  try {
-    const { argv, cwd, selection } = await prepare(suite, folder)
-    // A shell is process 1 on both sides, because the kernel treats that process differently.
-    const isolated = ['--net', '--uts', '--pid', '--fork', '--mount-proc', 'sh', '-c', NATIVE, 'sh']
-    const options = { cwd, env: ENV, extendEnv: false, reject: false, stdin: 'ignore' } as const
-    const [native, virtual] = await Promise.all([
-      execa('unshare', [...isolated, ...argv], options),
-      runSupervised(['sh', '-c', '"$@" </dev/null; exit', 'sh', ...argv, ...selection], {
-        jail: { user: 0, group: 0 },
-        env: ENV,
-        folder: cwd === folder ? '/tmp' : cwd,
-        mounts: [[folder, folder]],
-      }),
-    ])
-    const passed = new Set(listPassed(virtual.output))
-    const expected = listPassed(native.stdout)
-    if (expected.length === 0)
-      throw new Error(`no test passes natively: ${native.stderr.split('\n').at(-1)}; the suites need ${PACKAGES}`)
-    const log = `${virtual.output}\n${virtual.errors}\n${virtual.stuck ?? ''}`
-    return { expected, failed: expected.filter((name) => !passed.has(name)), log }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+  using folder = mkdtempDisposableSync('/var/tmp/schism-suite-')
+  const { argv, cwd, selection } = await prepare(suite, folder.path)
+  // A shell is process 1 on both sides, because the kernel treats that process differently.
+  const isolated = ['--net', '--uts', '--pid', '--fork', '--mount-proc', 'sh', '-c', NATIVE, 'sh']
+  const options = { cwd, env: ENV, extendEnv: false, reject: false, stdin: 'ignore' } as const
+  const [native, virtual] = await Promise.all([
+    execa('unshare', [...isolated, ...argv], options),
+    runSupervised(['sh', '-c', '"$@" </dev/null; exit', 'sh', ...argv, ...selection], {
+      jail: { user: 0, group: 0 },
+      env: ENV,
+      folder: cwd === folder.path ? '/tmp' : cwd,
+      mounts: [[folder.path, folder.path]],
+    }),
+  ])
+  const passed = new Set(listPassed(virtual.output))
+  const expected = listPassed(native.stdout)
+  if (expected.length === 0)
+    throw new Error(`no test passes natively: ${native.stderr.split('\n').at(-1)}; the suites need ${PACKAGES}`)
+  const log = `${virtual.output}\n${virtual.errors}\n${virtual.stuck ?? ''}`
+  return { expected, failed: expected.filter((name) => !passed.has(name)), log }
 }
 
 export const otherSuites: Part = {

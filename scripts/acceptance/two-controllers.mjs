@@ -6,7 +6,7 @@
  *   node scripts/acceptance/two-controllers.mjs [times]
  */
 import { randomInt } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,7 +14,7 @@ import { execa } from 'execa'
 import { root } from '../setup.mjs'
 
 const times = Number(process.argv[2] ?? 10)
-const store = mkdtempSync(join(tmpdir(), 'schism-two-'))
+using store = mkdtempDisposableSync(join(tmpdir(), 'schism-two-'))
 const job = `two-controllers-${process.pid}`
 
 /** Each victim is killed within this time, which covers cluster start-up, some faults and teardown. */
@@ -38,7 +38,7 @@ const startRun = (seconds) =>
     '--time-limit',
     String(seconds),
     '--store',
-    store,
+    store.path,
   )
 
 const listLeftovers = async () => {
@@ -48,23 +48,19 @@ const listLeftovers = async () => {
   return (await Promise.all(lists)).flatMap(({ stdout }) => stdout.split('\n').filter(Boolean))
 }
 
-try {
-  const survivor = startRun((times * MAX_RUN_MS) / 1000)
-  for (let nth = 1; nth <= times; nth++) {
-    const victim = startRun(3)
-    const afterMs = randomInt(1000, MAX_RUN_MS)
-    await Promise.race([sleep(afterMs), victim])
-    victim.kill('SIGKILL')
-    await victim
-    console.log(`${nth}/${times}  killed after ${afterMs} ms`)
-  }
-  const { exitCode, all } = await survivor
-  if (exitCode !== 0) throw new Error(`the other run ended with ${exitCode}:\n${all}`)
-  for (const end = Date.now() + CLEANUP_TIMEOUT_MS; (await listLeftovers()).length > 0; await sleep(5000)) {
-    if (Date.now() > end) throw new Error(`left behind: ${(await listLeftovers()).join(', ')}`)
-    await startInNewNamespace('clean')
-  }
-  console.log('the other run was valid, and nothing is left')
-} finally {
-  rmSync(store, { recursive: true })
+const survivor = startRun((times * MAX_RUN_MS) / 1000)
+for (let nth = 1; nth <= times; nth++) {
+  const victim = startRun(3)
+  const afterMs = randomInt(1000, MAX_RUN_MS)
+  await Promise.race([sleep(afterMs), victim])
+  victim.kill('SIGKILL')
+  await victim
+  console.log(`${nth}/${times}  killed after ${afterMs} ms`)
 }
+const { exitCode, all } = await survivor
+if (exitCode !== 0) throw new Error(`the other run ended with ${exitCode}:\n${all}`)
+for (const end = Date.now() + CLEANUP_TIMEOUT_MS; (await listLeftovers()).length > 0; await sleep(5000)) {
+  if (Date.now() > end) throw new Error(`left behind: ${(await listLeftovers()).join(', ')}`)
+  await startInNewNamespace('clean')
+}
+console.log('the other run was valid, and nothing is left')

@@ -2,7 +2,7 @@
  * `npx tsx scripts/docs/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report and of a hunt's
  * page, from recorded runs. Run it again whenever one of them changes.
  */
-import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
@@ -53,22 +53,17 @@ const take = async (page: Page, picture: Picture, html: string): Promise<void> =
   }
 }
 
-const scratch = await mkdtemp(join(tmpdir(), 'schism-screenshots-'))
-const browser = await launchChromium()
-try {
-  await mkdir(folder, { recursive: true })
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
-  for (const run of new Set(pictures.map((picture) => picture.run))) {
-    const html = join(scratch, 'report.html')
-    await writeFile(html, await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))))
-    for (const picture of pictures.filter((one) => one.run === run)) await take(page, picture, html)
-  }
-  await page.goto('about:blank')
-  await page.setViewportSize({ width: 1160, height: 820 })
-  const hunt = readHuntPage(join(import.meta.dirname, '../../corpus/histories/recorded'), 'shop')
-  await page.setContent((await renderHuntPage(hunt)).html)
-  await page.screenshot({ path: join(folder, 'hunt.png') })
-} finally {
-  await browser.close()
-  await rm(scratch, { recursive: true })
+await using scratch = await mkdtempDisposable(join(tmpdir(), 'schism-screenshots-'))
+await using browser = await launchChromium()
+await mkdir(folder, { recursive: true })
+const page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
+for (const run of new Set(pictures.map((picture) => picture.run))) {
+  const html = join(scratch.path, 'report.html')
+  await writeFile(html, await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))))
+  for (const picture of pictures.filter((one) => one.run === run)) await take(page, picture, html)
 }
+await page.goto('about:blank')
+await page.setViewportSize({ width: 1160, height: 820 })
+const hunt = readHuntPage(join(import.meta.dirname, '../../corpus/histories/recorded'), 'shop')
+await page.setContent((await renderHuntPage(hunt)).html)
+await page.screenshot({ path: join(folder, 'hunt.png') })

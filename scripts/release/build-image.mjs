@@ -4,7 +4,7 @@
  * Debian image with the Node and the `docker` of this machine. `--remove` removes the images afterwards.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempDisposableSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { root } from '../setup.mjs'
@@ -20,7 +20,7 @@ const succeeds = (...argv) => spawnSync('docker', argv, { stdio: 'ignore', timeo
 
 /** The build must reach the packages as this machine does, so it also gets its registry and its certificates. */
 const buildLocalBase = () => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-base-'))
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-base-'))
   const locate = (name) => realpathSync(execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim())
   const npm = locate('npm')
   const registry = execFileSync(npm, ['config', 'get', 'registry'], { encoding: 'utf8' }).trim()
@@ -34,16 +34,12 @@ const buildLocalBase = () => {
     `ENV npm_config_registry=${registry}`,
     ...(existsSync(CERTIFICATES) ? ['COPY certificates /opt/', 'ENV NODE_EXTRA_CA_CERTS=/opt/certificates'] : []),
   ]
-  try {
-    cpSync(process.execPath, join(folder, 'node'), { dereference: true })
-    cpSync(locate('docker'), join(folder, 'docker'))
-    cpSync(dirname(dirname(npm)), join(folder, 'npm'), { recursive: true, verbatimSymlinks: true })
-    if (existsSync(CERTIFICATES)) cpSync(CERTIFICATES, join(folder, 'certificates'))
-    writeFileSync(join(folder, 'Dockerfile'), `${lines.join('\n')}\n`)
-    docker('build', '--quiet', '--force-rm', '--tag', LOCAL_BASE, folder)
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  cpSync(process.execPath, join(folder.path, 'node'), { dereference: true })
+  cpSync(locate('docker'), join(folder.path, 'docker'))
+  cpSync(dirname(dirname(npm)), join(folder.path, 'npm'), { recursive: true, verbatimSymlinks: true })
+  if (existsSync(CERTIFICATES)) cpSync(CERTIFICATES, join(folder.path, 'certificates'))
+  writeFileSync(join(folder.path, 'Dockerfile'), `${lines.join('\n')}\n`)
+  docker('build', '--quiet', '--force-rm', '--tag', LOCAL_BASE, folder.path)
   return LOCAL_BASE
 }
 

@@ -6,7 +6,7 @@
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readdirSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,7 +14,7 @@ import { root } from '../setup.mjs'
 
 const times = Number(process.argv[2] ?? 20)
 const schism = join(root, 'bin', 'schism.mjs')
-const store = mkdtempSync(join(tmpdir(), 'schism-kill-'))
+using store = mkdtempDisposableSync(join(tmpdir(), 'schism-kill-'))
 
 /** The maximum duration of a run: set-up, 15 s of faults, recovery and teardown. */
 const MAX_RUN_MS = 35_000
@@ -32,7 +32,7 @@ const listLeftovers = (run) =>
   })
 
 const killOneRun = async (nth) => {
-  const before = new Set(readdirSync(store))
+  const before = new Set(readdirSync(store.path))
   const after = randomInt(200, MAX_RUN_MS)
   const controller = spawn(
     process.execPath,
@@ -42,7 +42,7 @@ const killOneRun = async (nth) => {
       '--seed',
       String(nth),
       '--store',
-      store,
+      store.path,
       '--quiet',
     ]),
     { stdio: 'ignore' },
@@ -51,25 +51,21 @@ const killOneRun = async (nth) => {
   await Promise.race([sleep(after), ended])
   controller.kill('SIGKILL')
   await ended
-  const run = readdirSync(store).find((name) => name !== 'latest' && !before.has(name))
+  const run = readdirSync(store.path).find((name) => name !== 'latest' && !before.has(name))
   const cleaned = runSchism('clean')
   if (cleaned.status !== 0) throw new Error(`clean exited with ${cleaned.status}: ${cleaned.stderr}`)
   if (run === undefined) return `killed after ${after} ms, before the run began`
   const rest = listLeftovers(run)
   if (rest.length > 0) throw new Error(`${run}: left behind: ${rest.join(', ')}`)
-  if (!existsSync(join(store, run, 'run.json'))) return `killed after ${after} ms, before the plan`
-  const checked = runSchism('check', join(store, run))
+  if (!existsSync(join(store.path, run, 'run.json'))) return `killed after ${after} ms, before the plan`
+  const checked = runSchism('check', join(store.path, run))
   if (![0, 1, 2].includes(checked.status))
     throw new Error(`${run}: check exited with ${checked.status}: ${checked.stderr}`)
-  const { size } = statSync(join(store, run, 'history.jsonl'))
+  const { size } = statSync(join(store.path, run, 'history.jsonl'))
   return `killed after ${after} ms: ${size} bytes of history judged (exit ${checked.status}), nothing left`
 }
 
-try {
-  // Build the images first. That takes longer than a run, so the first kills would otherwise all hit the build.
-  runSchism('test', 'redis-sentinel', '--time-limit', '1', '--quiet', '--store', store)
-  for (let nth = 1; nth <= times; nth++) console.log(`${nth}/${times}  ${await killOneRun(nth)}`)
-  console.log(`killed ${times} controllers: nothing left behind, every history judged`)
-} finally {
-  rmSync(store, { recursive: true })
-}
+// Build the images first. That takes longer than a run, so the first kills would otherwise all hit the build.
+runSchism('test', 'redis-sentinel', '--time-limit', '1', '--quiet', '--store', store.path)
+for (let nth = 1; nth <= times; nth++) console.log(`${nth}/${times}  ${await killOneRun(nth)}`)
+console.log(`killed ${times} controllers: nothing left behind, every history judged`)

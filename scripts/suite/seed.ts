@@ -30,8 +30,5 @@ export const deriveSeed = (folder: string): number =>
 const derived = new Map<string, number>()
 
 /** Returns `SCHISM_SEED`, or else a seed that changes with the code beside a test file. */
-export const chooseSeed = (testFile: string): number => {
-  const folder = dirname(testFile)
-  if (!derived.has(folder)) derived.set(folder, readGivenSeed() ?? deriveSeed(folder))
-  return derived.get(folder)!
-}
+export const chooseSeed = (testFile: string): number =>
+  derived.getOrInsertComputed(dirname(testFile), (folder) => readGivenSeed() ?? deriveSeed(folder))

@@ -3,9 +3,8 @@
  * answer a consistent read. During a partition, two servers may both claim to be the leader.
  */
 import type { Cluster, System } from '../../harness/index.ts'
-import { findPrimaries } from '../shared/health.ts'
+import { createNodeQuery, findPrimaries } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
-import { createNodeQuery } from '../shared/node-query.ts'
 import { API_PORT, ConsulApi } from './api.ts'
 
 const READY_LIMIT_MS = 500

@@ -4,9 +4,8 @@
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
 import { CLIENT_PORT } from '../shared/etcd-member.ts'
-import { findPrimaries } from '../shared/health.ts'
+import { createNodeQuery, findPrimaries } from '../shared/health.ts'
 import { readHttpDate } from '../shared/http.ts'
-import { createNodeQuery } from '../shared/node-query.ts'
 import { EtcdGateway, type MembersReply, type RangeReply, type StatusReply, toBase64 } from './gateway.ts'
 
 const READY_LIMIT_MS = 500

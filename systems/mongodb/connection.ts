@@ -5,7 +5,7 @@
  */
 import { isIPv6 } from 'node:net'
 import { type ClusterNode, DefiniteError, fullMessageOf } from '../../harness/index.ts'
-import { prefixErrorsWithNode, type TimeoutOptions, withConnection } from '../shared/health.ts'
+import { createNodeQuery, type TimeoutOptions } from '../shared/health.ts'
 import { type Collection, type Document, driver, type MongoClient, type ServerType } from './driver.ts'
 
 export const PORT = 27017
@@ -71,19 +71,9 @@ export class Connection {
 }
 
 /** Queries one server on a new connection. @throws errors prefixed with the server's name */
-export const queryServer = <T>(
-  node: ClusterNode,
-  limits: TimeoutOptions & { readonly access?: Access },
-  question: (connection: Connection) => T | Promise<T>,
-): Promise<T> =>
-  prefixErrorsWithNode(
-    node,
-    withConnection(
-      () => Connection.open(node, limits.access ?? builtInAccess),
-      limits,
-      async (connection) => question(connection),
-    ),
-  )
+export const queryServer = createNodeQuery((node, { access }: TimeoutOptions & { readonly access?: Access }) =>
+  Connection.open(node, access ?? builtInAccess),
+)
 
 /** The servers that each read preference may use. A router (`Mongos`) applies the preference to its shards. */
 const typesByPreference = {

@@ -3,8 +3,7 @@
  * queue has one leader and all its replicas. The check creates the queue if it does not exist.
  */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
-import { createNodeQuery } from '../shared/node-query.ts'
+import { createNodeQuery, findPrimaries, prefixErrorsWithNode, withConnection } from '../shared/health.ts'
 import { RabbitConnection } from './connection.ts'
 import { QUEUE_NAME, queryNode, type RabbitNodeState } from './control.ts'
 import { QUEUE_TYPE_FILE } from './nodes.ts'

@@ -34,7 +34,7 @@ export const withTimeout = async <T>(
 export const withConnection = async <C extends { close(): unknown }, T>(
   open: () => C | Promise<C>,
   limits: TimeoutOptions,
-  work: (connection: C, signal: AbortSignal) => Promise<T>,
+  work: (connection: C, signal: AbortSignal) => T | Promise<T>,
 ): Promise<T> => {
   const opened = Promise.resolve(open())
   const close = (): void => {
@@ -58,6 +58,15 @@ export const prefixErrorsWithNode = async <T>({ name }: ClusterNode, answer: Pro
     throw new Error(`${name}: ${fullMessageOf(error)}`)
   }
 }
+
+/** Returns a function that queries one node on a new connection. Its errors are prefixed with the node's name. */
+export const createNodeQuery =
+  <C extends { close(): unknown }, L extends TimeoutOptions>(open: (node: ClusterNode, limits: L) => C | Promise<C>) =>
+  <T>(node: ClusterNode, limits: L, ask: (connection: C, signal: AbortSignal) => T | Promise<T>): Promise<T> =>
+    prefixErrorsWithNode(
+      node,
+      withConnection(() => open(node, limits), limits, ask),
+    )
 
 /** The names of the nodes that claim to be the leader. */
 export const findPrimaries = async (

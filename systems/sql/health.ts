@@ -1,7 +1,6 @@
 /** Asks the servers of SQL databases whether they accept writes, and for their time. */
 import type { Cluster, ClusterNode, System } from '../../harness/index.ts'
-import { findPrimaries, type TimeoutOptions } from '../shared/health.ts'
-import { createNodeQuery } from '../shared/node-query.ts'
+import { createNodeQuery, findPrimaries, type TimeoutOptions } from '../shared/health.ts'
 import type { Connection, Row, Statement } from './connection.ts'
 import type { Dialect } from './dialect.ts'
 

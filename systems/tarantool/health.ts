@@ -1,7 +1,6 @@
 /** Tarantool is ready when all instances follow each other, and the primary commits a synchronous transaction. */
 import type { Cluster, System } from '../../harness/index.ts'
-import { findPrimaries } from '../shared/health.ts'
-import { createNodeQuery } from '../shared/node-query.ts'
+import { createNodeQuery, findPrimaries } from '../shared/health.ts'
 import { TarantoolConnection } from './connection.ts'
 
 const READY_LIMIT_MS = 1000

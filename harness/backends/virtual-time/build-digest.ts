@@ -95,7 +95,6 @@ const sandboxDigests = new WeakMap<ProgramSandbox, string>()
  */
 export const digestBuild = (plan: object, mounts: readonly string[], sandbox?: ProgramSandbox): string | undefined =>
   tryOr(undefined, () => {
-    const ofSandbox = sandbox ? (sandboxDigests.get(sandbox) ?? digestSandbox(sandbox)) : ''
-    if (sandbox) sandboxDigests.set(sandbox, ofSandbox)
+    const ofSandbox = sandbox ? sandboxDigests.getOrInsertComputed(sandbox, digestSandbox) : ''
     return computeDigest(JSON.stringify(plan), digestTrees(mounts), ofSandbox)
   })

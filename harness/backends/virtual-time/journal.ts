@@ -63,8 +63,7 @@ export class Journal implements BackendCacheEntry {
 
   /** Computes something about the user's files once. The snapshots would not notice a change of those either. */
   recall<T>(name: string, compute: () => T): T {
-    if (!this.facts.has(name)) this.facts.set(name, compute())
-    return this.facts.get(name) as T
+    return this.facts.getOrInsertComputed(name, compute) as T
   }
 
   noteBytes(step: Step, bytes: number): void {

@@ -2,6 +2,7 @@
  * The systems and the faults that `--backend virtual-time` supports. Everything else is refused before a run starts.
  */
 import { fieldsOf } from '../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { type Ability, CARRIER_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
 import type { ContainerSettings } from '../../plugin/container.ts'
@@ -93,14 +94,12 @@ const refuseServers = ({ target, nodes }: RunRequirements): string | undefined =
   if (network?.ipv6) return 'cannot give nodes IPv6 addresses'
   if (Object.values(network?.fixed ?? {}).some(({ ipv4 }) => ipv4 !== undefined))
     return 'cannot give nodes fixed addresses'
-  try {
-    return [...listPlaceholderSpecs(system)]
+  // The user's `spec` may throw with default options. The run calls it again, and reports the error with its place.
+  return tryOr(undefined, () =>
+    [...listPlaceholderSpecs(system)]
       .map(([name, { settings }]) => whySettingsUnsupported(name, settings))
-      .find(Boolean)
-  } catch {
-    // The user's `spec` may throw with default options. The run calls it again, and reports the error with its place.
-    return undefined
-  }
+      .find(Boolean),
+  )
 }
 
 export const whyUnsupported = (demand: RunRequirements): string | undefined => {

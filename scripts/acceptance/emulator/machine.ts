@@ -1,6 +1,6 @@
 /** Builds and boots machines in QEMU. Each has Debian's kernel, one processor and no network. */
 import { hash } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -101,18 +101,14 @@ const renderJob = ({ setUp }: Machine, vitestArgs: readonly string[]): string =>
  */
 export const runTests = async (machine: Machine, vitestArgs: readonly string[]): Promise<boolean> => {
   const home = await build(machine)
-  const job = mkdtempSync(join(tmpdir(), 'schism-machine-'))
-  try {
-    await machine.prepare(job, home)
-    writeFileSync(join(job, 'run.sh'), renderJob(machine, vitestArgs))
-    await boot(machine, home, job)
-    if (!existsSync(join(job, 'result.json'))) throw new Error('the machine has run no tests')
-    const read = (name: string): string => readFileSync(join(job, name), 'utf8').trim()
-    const { success, numPassedTests, numFailedTests } = JSON.parse(read('result.json'))
-    const platform = read('platform').replaceAll('\n', ', ')
-    console.log(`${numPassedTests} of ${numPassedTests + numFailedTests} tests pass on ${platform} in QEMU`)
-    return success && numPassedTests > 0
-  } finally {
-    rmSync(job, { recursive: true })
-  }
+  using job = mkdtempDisposableSync(join(tmpdir(), 'schism-machine-'))
+  await machine.prepare(job.path, home)
+  writeFileSync(join(job.path, 'run.sh'), renderJob(machine, vitestArgs))
+  await boot(machine, home, job.path)
+  if (!existsSync(join(job.path, 'result.json'))) throw new Error('the machine has run no tests')
+  const read = (name: string): string => readFileSync(join(job.path, name), 'utf8').trim()
+  const { success, numPassedTests, numFailedTests } = JSON.parse(read('result.json'))
+  const platform = read('platform').replaceAll('\n', ', ')
+  console.log(`${numPassedTests} of ${numPassedTests + numFailedTests} tests pass on ${platform} in QEMU`)
+  return success && numPassedTests > 0
 }

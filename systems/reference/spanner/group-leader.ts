@@ -20,15 +20,10 @@ import { Timestamps } from './timestamps.ts'
 import type { TrueTime } from './true-time.ts'
 
 /** The server's replica of the group. */
-export interface LeadingReplica {
-  readonly world: World
-  readonly group: string
-  readonly tablet: Tablet
+export interface LeadingReplica extends Pick<LeaderContext, 'world' | 'group' | 'tablet' | 'groupClient' | 'has'> {
   readonly raft: RaftNode<Command, Outcome>
   readonly leases: Leases
   readonly time: TrueTime
-  readonly groupClient: GroupClient
-  has(bug: Bug): boolean
 }
 
 const DISJOINT = 'no leader serves after the leader of a later term has'

@@ -3,16 +3,14 @@
  * runs their commits. This state is only in memory. A transaction that its coordinator has forgotten is aborted, unless
  * its home shard (see placement.ts) has logged another outcome.
  */
-import type { Json, Message, World } from '../../../harness/index.ts'
+import type { Json, Message } from '../../../harness/index.ts'
 import { refuse, reply, replyUnknown } from '../shared/replies.ts'
 import type { ReadTarget, TransactionRequest, Write } from '../shared/transactions/messages.ts'
 import { uniqueName } from '../shared/world.ts'
-import type { HasBug } from './bugs.ts'
 import type { FetchResult, Outcome, TransactionPart } from './commands.ts'
 import { ReadSet } from './footprint.ts'
 import { findShard, getCoordinatorId, getHomeShard, getTransactionNumber, transactionName } from './placement.ts'
-import type { ShardClient } from './shard-client.ts'
-import { TwoPhaseCommit } from './two-phase-commit.ts'
+import { type CommitOptions, TwoPhaseCommit } from './two-phase-commit.ts'
 
 const TICK_MS = 100
 /** A client that is silent for this many ticks is presumed dead. */
@@ -26,10 +24,7 @@ const COMMIT: Outcome = { kind: 'commit', at: 0 }
 
 type Request = Exclude<TransactionRequest, { readonly type: 'begin' }>
 
-export interface CoordinatorOptions {
-  readonly world: World
-  readonly shards: ShardClient
-  readonly has: HasBug
+export interface CoordinatorOptions extends Pick<CommitOptions, 'world' | 'shards' | 'has'> {
   /** The shard that acts as timestamp oracle for snapshots and commits; undefined without snapshot isolation. */
   readonly clock: string | undefined
 }

@@ -1,7 +1,6 @@
 /** Creates the buckets of a run, checks that a node serves them, and removes them. */
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
-import { prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
-import { createNodeQuery } from '../../shared/node-query.ts'
+import { createNodeQuery, prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
 import { type Access, Bucket } from './bucket.ts'
 import { hasCode, S3Error } from './errors.ts'
 import type { Login } from './signature.ts'

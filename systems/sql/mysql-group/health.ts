@@ -5,8 +5,7 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
-import { findPrimaries } from '../../shared/health.ts'
-import { createNodeQuery } from '../../shared/node-query.ts'
+import { createNodeQuery, findPrimaries } from '../../shared/health.ts'
 import type { Row, Connection as SqlConnection } from '../connection.ts'
 import { READY_LIMIT_MS } from '../health.ts'
 import { Connection } from '../mariadb/connection.ts'

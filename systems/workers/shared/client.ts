@@ -5,9 +5,9 @@ import {
   type ClusterNode,
   DefiniteError,
   type Effect,
-  MalformedAnswer,
   Refused,
 } from '../../../harness/index.ts'
+import { parseJson } from '../../shared/clients.ts'
 import { HttpConnection, isConnectFailure } from '../../shared/http.ts'
 import { DEFINITE_STATUS, REFUSED_STATUS, STARTS_KEY } from './runtime.ts'
 
@@ -22,11 +22,7 @@ const ask = async (http: HttpConnection, path: string, content: unknown, signal:
   if (status === DEFINITE_STATUS) throw new DefiniteError(body)
   if (status === REFUSED_STATUS) throw new Refused(JSON.parse(body))
   if (status !== 200) throw new Error(body)
-  try {
-    return JSON.parse(body)
-  } catch {
-    throw new MalformedAnswer(body, 'JSON')
-  }
+  return parseJson(body)
 }
 
 export const openWorkerClient = async ({ node }: { readonly node: ClusterNode }): Promise<Client> => {
@@ -46,7 +42,7 @@ export const requireReadyWorkers = async ({ nodes }: Cluster, signal: AbortSigna
     try {
       await ask(http, '/ready', null, signal)
       const call = { f: 'effects', key: STARTS_KEY, value: null }
-      const starts: readonly Effect[] = await ask(http, '/invoke', { call }, signal)
+      const starts = (await ask(http, '/invoke', { call }, signal)) as readonly Effect[]
       const missing = workers.find(({ name }) => !starts.some(({ value }) => value === name))
       if (missing !== undefined)
         throw new Error(`its journal lacks the start of ${missing.name}; workers must run on one host`)

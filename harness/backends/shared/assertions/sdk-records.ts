@@ -3,11 +3,12 @@
  * Most SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
  */
 
-import { closeSync, existsSync, fstatSync, readSync } from 'node:fs'
+import { existsSync, fstatSync, readSync } from 'node:fs'
 import { z } from 'zod'
 import { fieldsOf } from '../../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
-import { openRegularFile } from '../../../../results/regular-file.ts'
+import { openRegularFile, withDescriptor } from '../../../../results/regular-file.ts'
 import { messageOf } from '../../../base/errors.ts'
 import type { System } from '../../../plugin/system.ts'
 import type { ClusterRequest } from '../../cluster.ts'
@@ -113,11 +114,7 @@ const STRING_OR_NOT_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[-+]?\b(?:nan|inf|infini
 
 const parseJson = (text: string): unknown => {
   const quote = (found: string): string => (found.startsWith('"') ? found : `"${found}"`)
-  try {
-    return JSON.parse(text.replaceAll(STRING_OR_NOT_FINITE, quote))
-  } catch {
-    return undefined
-  }
+  return tryOr(undefined, () => JSON.parse(text.replaceAll(STRING_OR_NOT_FINITE, quote)))
 }
 
 /**
@@ -128,15 +125,13 @@ const parseJson = (text: string): unknown => {
  */
 export const loadSdkFile = (path: string, root = path): Buffer | string => {
   if (!existsSync(path)) return Buffer.alloc(0)
-  let descriptor: number | undefined
   try {
-    descriptor = openRegularFile(path, { root })
-    const bytes = Buffer.allocUnsafe(Math.min(fstatSync(descriptor).size, MAX_FILE_BYTES + 1))
-    return bytes.subarray(0, readSync(descriptor, bytes))
+    return withDescriptor(openRegularFile(path, { root }), (descriptor) => {
+      const bytes = Buffer.allocUnsafe(Math.min(fstatSync(descriptor).size, MAX_FILE_BYTES + 1))
+      return bytes.subarray(0, readSync(descriptor, bytes))
+    })
   } catch (error) {
     return messageOf(error)
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor)
   }
 }
 

@@ -3,6 +3,7 @@
 import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { fieldsOf } from '../../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 import { describeControllerHost, listCandidates } from './connection/choose.ts'
 import { type Endpoint, NoEngineError } from './connection/endpoint.ts'
@@ -84,11 +85,7 @@ export const findEndpoint = (engine: Engine): Promise<Endpoint> => poolsOfEngine
 /** The engine's address, for messages. Until an engine has answered, this is the first candidate. */
 export const engineAddress = (): string => {
   const pool = findPool()
-  try {
-    return (pool.endpoint ?? pool.listCandidates()[0]).address
-  } catch {
-    return 'an invalid address'
-  }
+  return tryOr('an invalid address', () => (pool.endpoint ?? pool.listCandidates()[0]).address)
 }
 
 /** Why no engine can be used, and what to do; undefined if one answers. */

@@ -3,10 +3,11 @@
  * meanwhile. The memory, the files and the paths of the process are untrusted.
  */
 
-import { closeSync, lstatSync, openSync, readFileSync, readSync, writeFileSync } from 'node:fs'
+import { lstatSync, openSync, readFileSync, readSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { codeOf } from '../../../../checkers/core/js-values.ts'
 import type { CrashSite } from '../../../../checkers/shared/crash-site.ts'
+import { withDescriptor } from '../../../../results/regular-file.ts'
 import type { EventFields } from '../protocol.ts'
 import { Elf } from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
@@ -54,14 +55,7 @@ const attempt = <T>(work: () => T): T | undefined => {
 }
 
 const withFile = <T>(path: string, use: (fd: number) => T): T | undefined =>
-  attempt(() => {
-    const fd = openSync(path, 'r')
-    try {
-      return use(fd)
-    } finally {
-      closeSync(fd)
-    }
-  })
+  attempt(() => withDescriptor(openSync(path, 'r'), use))
 
 /** A link could lead to a file of the host, and opening a FIFO would block. */
 const isPlainFile = (root: string, path: string): boolean =>

@@ -21,6 +21,7 @@ import { basename, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import bytes from 'bytes'
 import { codeOf } from '../../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { listSubfolders } from '../../../../results/contracts/finding.ts'
 import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
@@ -118,13 +119,7 @@ const listEntries = (): readonly string[] =>
     .map((name) => join(locateCache(), name))
 
 /** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
-const readOwner = (folder: string): string => {
-  let owner = ''
-  collectErrorMessages(() => {
-    owner = readlinkSync(`${folder}.lock`)
-  })
-  return owner
-}
+const readOwner = (folder: string): string => tryOr('', () => readlinkSync(`${folder}.lock`))
 
 /**
  * Each process fills its own folder. So two processes that take over the same stale lock cannot remove each other's

@@ -8,6 +8,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { codeOf } from '../../../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../../../checkers/core/try-or.ts'
 import { decodeText } from '../../../../../results/utf8.ts'
 import { messageOf } from '../../../../base/errors.ts'
 import { formatDidYouMean } from '../../../../base/suggestion.ts'
@@ -55,13 +56,7 @@ export const describeControllerHost = (): ControllerHost => ({
 })
 
 /** Returns the home folder, or `/` if the user has none, which can happen inside a container. */
-const findHome = (): string => {
-  try {
-    return homedir()
-  } catch {
-    return '/'
-  }
-}
+const findHome = (): string => tryOr('/', homedir)
 
 export type EngineCandidates = readonly [Endpoint, ...Endpoint[]]
 
@@ -120,13 +115,7 @@ const usualSockets = ({ env, platform, home, temp, uid }: ControllerHost): reado
 export const configFolder = ({ env, home }: ControllerHost): string => env.DOCKER_CONFIG ?? join(home, '.docker')
 
 /** Ignores an unreadable file, as `docker` does. */
-export const readJson = (file: string) => {
-  try {
-    return JSON.parse(decodeText(readFileSync(file)))
-  } catch {
-    return undefined
-  }
-}
+export const readJson = (file: string) => tryOr(undefined, () => JSON.parse(decodeText(readFileSync(file))))
 
 const readCurrentContext = (machine: ControllerHost): string =>
   String(readJson(join(configFolder(machine), 'config.json'))?.currentContext ?? '')
