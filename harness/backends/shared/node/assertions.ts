@@ -1,5 +1,4 @@
 /** Implements `World.assert`. It draws no random numbers and sets no timers, so it cannot change a run. */
-import { tryOr } from '../../../../checkers/core/try-or.ts'
 import { UsageError } from '../../../base/errors.ts'
 import type { Assertions, Invariants } from '../../../plugin/assertions.ts'
 
@@ -74,6 +73,10 @@ export const toJson = (value: unknown): string =>
 
 /** Formats the details of a failure as JSON. Never throws, because an assertion must not crash its program. */
 export const formatDetails = (details: unknown): string | undefined => {
-  const text = tryOr('"not JSON"', () => toJson(details))
-  return text === 'null' || text === '{}' ? undefined : text
+  try {
+    const text = toJson(details)
+    return text === 'null' || text === '{}' ? undefined : text
+  } catch {
+    return '"not JSON"'
+  }
 }

@@ -7,7 +7,7 @@
  *
  * All I/O except the fsync in `sync` blocks the process: a stalled disk stalls the node, and an I/O error crashes it.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { closeSync, existsSync, fsync, fsyncSync, openSync, readFileSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFile, syncFolder } from '../../../../results/platform.ts'
@@ -149,11 +149,7 @@ const decode = (line: Buffer): DiskWrite | undefined => {
 /** The length of the checksum at the start of each line, including the space after it. */
 const CHECKSUM_LENGTH = 9
 
-const checksum = (text: string | Buffer): string =>
-  `${createHash('sha1')
-    .update(text)
-    .digest('hex')
-    .slice(0, CHECKSUM_LENGTH - 1)} `
+const checksum = (text: string | Buffer): string => `${hash('sha1', text).slice(0, CHECKSUM_LENGTH - 1)} `
 
 /** Writes the whole text to a file, and returns the number of bytes written. */
 const writeAll = (file: number, text: string): number => {

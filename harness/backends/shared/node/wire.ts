@@ -4,7 +4,6 @@
  * healthy one, and would have to wait for TCP retransmissions, which back off during a partition.
  */
 import type { Socket } from 'node:net'
-import { tryOr } from '../../../../checkers/core/try-or.ts'
 import type { Message } from '../../../plugin/program.ts'
 
 /** The port on which nodes listen for both peers and clients. */
@@ -29,9 +28,17 @@ export const readMessages = (socket: Socket, receive: (message: Message) => void
     unfinished = lines.pop()!
     if (unfinished.length > LONGEST_LINE) socket.destroy()
     for (const line of lines) {
-      const message = line === '' ? undefined : tryOr(undefined, (): Message => JSON.parse(line))
+      const message = line === '' ? undefined : parse(line)
       if (message !== undefined) receive(message)
       else if (line !== '') socket.destroy()
     }
   })
+}
+
+const parse = (line: string): Message | undefined => {
+  try {
+    return JSON.parse(line) as Message
+  } catch {
+    return undefined
+  }
 }

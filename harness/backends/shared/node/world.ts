@@ -85,7 +85,7 @@ export class NodeProcess {
 
   private send(message: Message): void {
     const { dest } = message
-    if (dest === this.options.self) setImmediate(() => this.unlessStopped(() => this.program.receive(message)))
+    if (dest === this.options.self) setImmediate(() => this.isStopped || this.program.receive(message))
     else if (this.links.has(dest)) this.links.get(dest)!.send(message)
     else this.clients.get(dest)?.write(encodeMessage(message))
   }
@@ -106,9 +106,5 @@ export class NodeProcess {
       this.sockets.delete(socket)
       for (const client of here) if (this.clients.get(client) === socket) this.clients.delete(client)
     })
-  }
-
-  private unlessStopped(work: () => void): void {
-    if (!this.isStopped) work()
   }
 }
