@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { codeOf } from '../../checkers/core/js-values.ts'
+import { tryOr } from '../../checkers/core/try-or.ts'
 
 /** `unknown` means that the process belongs to another scope, such as another container or machine. */
 export type Liveness = 'alive' | 'dead' | 'unknown'
@@ -35,12 +36,12 @@ export const findLiveness = (controller: string): Liveness => {
 }
 
 const findScope = (): string => {
-  const ownPid = readOrEmpty(() => readlinkSync('/proc/self'))
+  const ownPid = tryOr('', () => readlinkSync('/proc/self'))
   const parts = [
-    readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')) || hostname(),
-    readOrEmpty(() => readlinkSync('/proc/self/ns/pid')),
+    tryOr('', () => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')) || hostname(),
+    tryOr('', () => readlinkSync('/proc/self/ns/pid')),
     // Start times are relative to the time namespace.
-    readOrEmpty(() => readlinkSync('/proc/self/ns/time')),
+    tryOr('', () => readlinkSync('/proc/self/ns/time')),
     // If /proc belongs to another PID namespace, we cannot look up other processes in it, so each process gets its own
     // scope.
     ownPid === String(process.pid) ? '' : ownPid,
@@ -50,15 +51,7 @@ const findScope = (): string => {
 
 /** Field 22 of /proc/PID/stat, in clock ticks since boot; undefined if it cannot be read. */
 const readStartTime = (pid: string): string | undefined => {
-  const stat = readOrEmpty(() => readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  const stat = tryOr('', () => readFileSync(`/proc/${pid}/stat`, 'utf8'))
   // The command name is in parentheses, and may itself contain spaces and parentheses.
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-}
-
-const readOrEmpty = (read: () => string): string => {
-  try {
-    return read()
-  } catch {
-    return ''
-  }
 }

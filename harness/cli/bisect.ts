@@ -1,6 +1,7 @@
 /** `schism bisect`: finds the first release, image or commit of the tested system that shows a finding. */
 
 import { join } from 'node:path'
+import type { Build } from '../../results/archive/documents.ts'
 import { testsProgram } from '../../results/contracts/backends.ts'
 import { deriveConclusion, INTERRUPTION } from '../../results/contracts/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
@@ -9,7 +10,7 @@ import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
 import { type Bisection, type BisectionStep, bisect, concludeBisection } from '../search/campaign/bisect.ts'
-import { type Build, listCommits, listVersions, measureBuilds, searchBuilds } from '../search/campaign/builds.ts'
+import { listCommits, listVersions, measureBuilds, searchBuilds } from '../search/campaign/builds.ts'
 import { whyNoProof } from '../search/guard/check.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'

@@ -1,6 +1,7 @@
 /** Decides when `schism check` uses more than one thread. */
 import { statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import type { CoreSemaphore } from '../executor/slots.ts'
 
 /** Inputs up to this total size start on one thread, which usually finishes them within `DELAY_MS`. */
@@ -23,12 +24,8 @@ const waitForDelay = async (): Promise<void> => {
   while (process.cpuUsage(before).user < DELAY_MS * 1000) await setTimeout(POLL_MS, undefined, { ref: false })
 }
 
+/** An error is reported later, when the file is read. */
 const sizeOf = (path: string): number => {
-  try {
-    const stats = statSync(path)
-    return stats.isFile() ? stats.size : Number.POSITIVE_INFINITY
-  } catch {
-    // The error is reported later, when the file is read.
-    return 0
-  }
+  const stats = tryOr(undefined, () => statSync(path))
+  return stats?.isFile() === false ? Number.POSITIVE_INFINITY : (stats?.size ?? 0)
 }

@@ -48,7 +48,7 @@ export const clusterCommand = defineCommand({
 /**
  * Aborts when the caller has gone: it has closed the pipe to standard input, or this process has got another parent.
  */
-const watchCaller = (): { readonly signal: AbortSignal; stop(): void } => {
+const watchCaller = (): Disposable & { readonly signal: AbortSignal } => {
   const gone = new AbortController()
   const parent = process.ppid
   const timer = setInterval(() => process.ppid === parent || gone.abort(), OWNER_POLL_MS)
@@ -57,7 +57,7 @@ const watchCaller = (): { readonly signal: AbortSignal; stop(): void } => {
   pipe?.on('close', () => gone.abort()).resume()
   return {
     signal: gone.signal,
-    stop: () => {
+    [Symbol.dispose]: () => {
       clearInterval(timer)
       pipe?.destroy()
     },
@@ -88,7 +88,7 @@ async function runCluster(
 ): Promise<readonly Conclusion[]> {
   const source = parseSource(args)
   const { nodes, systemVersion: version, seed, faults } = args.parameters
-  const caller = watchCaller()
+  using caller = watchCaller()
   const over = AbortSignal.any([signal, caller.signal])
   try {
     const cluster = await startCluster(source, {
@@ -109,8 +109,6 @@ async function runCluster(
     await cluster.stop()
   } catch (error) {
     if (!caller.signal.aborted) throw error
-  } finally {
-    caller.stop()
   }
   return [VALID]
 }

@@ -24,13 +24,11 @@ import { loadCommands } from './commands.ts'
  * @param giveUp ends the process at the second Ctrl-C
  */
 export const runCommandLine = async (argv: readonly string[], giveUp: (code: ExitCode) => void): Promise<ExitCode> => {
-  const interrupts = new Interrupts(giveUp)
+  using interrupts = new Interrupts(giveUp)
   try {
     return exitCodeOf(await carryOut(toStandardWords(argv), interrupts))
   } catch (error) {
     return exitCodeOf([reportError(error, argv.includes('--verbose'))])
-  } finally {
-    interrupts.close()
   }
 }
 
@@ -87,7 +85,7 @@ class Interrupts {
     return this.controller.signal
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     process.off('SIGINT', this.interrupt)
     process.off('SIGTERM', this.interrupt)
     process.off('SIGHUP', this.hangUp)

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
+import { tryOr } from '../../checkers/core/try-or.ts'
 import { findMovedPath } from '../../results/archive/job-folder.ts'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
 import { decodeText } from '../../results/utf8.ts'
@@ -37,16 +38,13 @@ const looksLikePath = (text: string): boolean => basename(text) !== LATEST && /[
 /** Larger files are histories, and are not read twice. */
 const MAX_PLAN_BYTES = 2 ** 20
 
-const isPlanOfFinding = (path: string): boolean => {
-  try {
+/** If the file cannot be read, the reader of histories says what is wrong with it. */
+const isPlanOfFinding = (path: string): boolean =>
+  tryOr(false, () => {
     const stats = statSync(path)
     const isSmall = path.endsWith('.json') && stats.isFile() && stats.size <= MAX_PLAN_BYTES
     return isSmall && 'violates' in JSON.parse(decodeText(readFileSync(path)))
-  } catch {
-    // The reader of histories says what is wrong with the file.
-    return false
-  }
-}
+  })
 
 const isBesideHistory = (name: string): boolean =>
   name === FINDING_PLAN_FILE || (isFileOfRun(name) && name !== files.history)

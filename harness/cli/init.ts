@@ -79,12 +79,9 @@ async function init(args: Arguments<typeof positional & typeof options>): Promis
     throw new UsageError('--har: found no compose file to test; expected plain "init" beside one, or --compose')
   const names = writeTemplate(start, process.cwd(), language?.files)
   const next = [...listInstallSteps(), ...(language ?? starterTemplates[start]).next]
-  if (args.json) {
-    printJson({ start, files: names, next })
-    return [VALID]
-  }
-  console.log(`wrote ${names.join(', ')}`)
-  if (!args.quiet) console.log(['', 'Try it:', ...next.map((line) => `  ${line}`)].join('\n'))
+  const advice = args.quiet ? [] : ['', 'Try it:', ...next.map((line) => `  ${line}`)]
+  if (args.json) printJson({ start, files: names, next })
+  else console.log([`wrote ${names.join(', ')}`, ...advice].join('\n'))
   return [VALID]
 }
 

@@ -8,7 +8,7 @@ import { files } from '../../results/store.ts'
 import { collectErrorMessages, EnvironmentError, UsageError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import type { Executor, ShellEnd } from '../executor/executor.ts'
-import { withLocalExecutor } from '../executor/local.ts'
+import { LocalExecutor } from '../executor/local.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { findStop, parseStopAt, type StopAt } from '../search/replay/stop-at.ts'
 import { warn } from './command.ts'
@@ -36,29 +36,28 @@ export const replayWithStops = async (
 ): Promise<Conclusion> => {
   const command = args.exec ?? (process.stdin.isTTY ? undefined : await text(process.stdin))
   const printLine = (line: string): void => replay.progress.printLine(line)
-  return withTempFolder((store) =>
-    withLocalExecutor({ store, printLine, limits: parseCheckLimits(args) }, async (executor) => {
-      // The program may have changed since the recording, so look up the instants in a new run.
-      const whole = await runToEnd(executor, replay)
-      const { folder = '', isChanged } = replay.recorded
-      const isKnown = folder !== '' && !isChanged && existsSync(join(folder, files.history))
-      const difference = isKnown ? describeDivergence(folder, whole) : undefined
-      if (difference !== undefined) warn(difference)
-      const tour: Tour = {
-        replay,
-        whole: whole.folder,
-        command,
-        instants: stops.map((stop) => findStop(stop, whole.folder)),
-        exitCodes: [],
-      }
-      while (tour.instants.length > 0) await goForward(executor, tour)
-      const exitCode = tour.exitCodes.find((code) => code !== 0)
-      if (command === undefined || exitCode === undefined) return VALID
-      const message = `the command ended with exit code ${exitCode}`
-      warn(message)
-      return conclusionFromReason('undecided', message)
-    }),
-  )
+  return withTempFolder(async (store) => {
+    await using executor = new LocalExecutor({ store, printLine, limits: parseCheckLimits(args) })
+    // The program may have changed since the recording, so look up the instants in a new run.
+    const whole = await runToEnd(executor, replay)
+    const { folder = '', isChanged } = replay.recorded
+    const isKnown = folder !== '' && !isChanged && existsSync(join(folder, files.history))
+    const difference = isKnown ? describeDivergence(folder, whole) : undefined
+    if (difference !== undefined) warn(difference)
+    const tour: Tour = {
+      replay,
+      whole: whole.folder,
+      command,
+      instants: stops.map((stop) => findStop(stop, whole.folder)),
+      exitCodes: [],
+    }
+    while (tour.instants.length > 0) await goForward(executor, tour)
+    const exitCode = tour.exitCodes.find((code) => code !== 0)
+    if (command === undefined || exitCode === undefined) return VALID
+    const message = `the command ended with exit code ${exitCode}`
+    warn(message)
+    return conclusionFromReason('undecided', message)
+  })
 }
 
 const SHELL_HINT =

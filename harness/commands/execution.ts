@@ -9,7 +9,7 @@ import { openStore } from '../../results/store.ts'
 import { backends, findObstacle } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Executor } from '../executor/executor.ts'
-import { type LocalExecutorOptions, withLocalExecutor } from '../executor/local.ts'
+import { LocalExecutor, type LocalExecutorOptions } from '../executor/local.ts'
 import type { Coordinator } from '../executor/queue/coordinator.ts'
 import type { PrintLine, Progress } from '../run/progress.ts'
 import { markCodeTrusted } from '../run/trust.ts'
@@ -55,7 +55,7 @@ export const hasContainerEngine = async (queueAddress: string | undefined): Prom
  * Passes the executor to `use`, and closes it afterwards.
  * @throws StoreError before any run if the store is unusable
  */
-export const withExecutors = <T>(
+export const withExecutors = async <T>(
   context: CommandContext,
   { title, runs }: ExecutionRequest,
   use: (execution: Executors) => Promise<T>,
@@ -69,16 +69,15 @@ export const withExecutors = <T>(
   openStore(store)
   markCodeTrusted(runs)
   const options = { store, limits, jobs, printLine }
-  return withLocalExecutor({ ...options, observer }, async (local) => {
-    if (address === undefined) {
-      // A remote host decides how many runs take place at once.
-      for (const run of runs) await local.remote.findHost(run, { progress: printLine, signal: context.signal })
-      return use({ executor: local, local })
-    }
-    // Import the queue lazily, because BullMQ is slow to load.
-    const { withQueue } = await import('../executor/queue/open-queue.ts')
-    return withQueue({ ...options, address, title, backends: names, runs, warn }, (queue) =>
-      use({ executor: queue, local, queue }),
-    )
-  })
+  await using local = new LocalExecutor({ ...options, observer })
+  if (address === undefined) {
+    // A remote host decides how many runs take place at once.
+    for (const run of runs) await local.remote.findHost(run, { progress: printLine, signal: context.signal })
+    return await use({ executor: local, local })
+  }
+  // Import the queue lazily, because BullMQ is slow to load.
+  const { withQueue } = await import('../executor/queue/open-queue.ts')
+  return await withQueue({ ...options, address, title, backends: names, runs, warn }, (queue) =>
+    use({ executor: queue, local, queue }),
+  )
 }

@@ -10,7 +10,7 @@ import { findAlternative } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import type { Executor, RunResult } from '../executor/executor.ts'
 import type { Job } from '../executor/job.ts'
-import { withLocalExecutor } from '../executor/local.ts'
+import { LocalExecutor } from '../executor/local.ts'
 import type { CommandContext } from './execution.ts'
 
 /** The length of the trial, s, and its calls per second. */
@@ -62,10 +62,8 @@ export const executeTrial = async (
 }
 
 /** @returns the backend to use instead; undefined if that of the run works */
-export const findFallback = (run: RunSpec, demand: RunRequirements, context: CommandContext) => {
+export const findFallback = async (run: RunSpec, demand: RunRequirements, context: CommandContext) => {
   const { store, limits, printLine } = context
-  return withLocalExecutor(
-    { store, limits, printLine },
-    async (local) => (await executeTrial(shortenToTrial(run), demand, local, context)).fallback,
-  )
+  await using local = new LocalExecutor({ store, limits, printLine })
+  return (await executeTrial(shortenToTrial(run), demand, local, context)).fallback
 }

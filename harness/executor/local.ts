@@ -139,6 +139,10 @@ export class LocalExecutor implements Executor {
     await this.checkout.remove()
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
   private async closeRunners(): Promise<void> {
     await Promise.all([...this.runners].map((runner) => runner.close()))
     this.runners.clear()
@@ -192,18 +196,5 @@ export class LocalExecutor implements Executor {
     // A new runner takes the place of one in another workspace, so that their number stays bounded.
     void this.idle.shift()?.close()
     return undefined
-  }
-}
-
-/** Creates a local executor, calls `use` with it, and then closes it. */
-export const withLocalExecutor = async <T>(
-  options: LocalExecutorOptions,
-  use: (executor: LocalExecutor) => Promise<T>,
-): Promise<T> => {
-  const executor = new LocalExecutor(options)
-  try {
-    return await use(executor)
-  } finally {
-    await executor.close()
   }
 }

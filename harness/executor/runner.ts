@@ -6,8 +6,7 @@
 import { resolve } from 'node:path'
 import chalk from 'chalk'
 import { INTERRUPTION, type Reason } from '../../results/contracts/outcome.ts'
-import { mapPaths } from '../../results/contracts/user-system.ts'
-import { omitUndefined } from '../../results/defined.ts'
+import { mapUserFiles } from '../../results/contracts/user-system.ts'
 import { withForwardSlashes } from '../../results/platform.ts'
 import { formatDuration } from '../../results/report/text.ts'
 import type { RemoteWorkspace } from '../backends/backend.ts'
@@ -52,18 +51,13 @@ const forkHere = (cwd: string | undefined, onMessage: (message: MessageFromRunne
 
 /** Writes the paths of the user's files so that they are valid in a workspace too. Only those of Windows change. */
 const withPortablePaths = (job: Job): Job => {
-  const { userSystem, workloadFile, plugIns } = job.spec
   let hasMoved = false
   const move = (path: string): string => {
     hasMoved ||= toPortablePath(path) !== path
     return toPortablePath(path)
   }
-  const files = {
-    userSystem: userSystem && mapPaths(userSystem, move),
-    workloadFile: workloadFile && move(workloadFile),
-    plugIns: plugIns?.map(move),
-  }
-  return hasMoved ? { ...job, spec: { ...job.spec, ...omitUndefined(files) } } : job
+  const files = mapUserFiles(job.spec, move)
+  return hasMoved ? { ...job, spec: { ...job.spec, ...files } } : job
 }
 
 /** The job that a runner is executing. */

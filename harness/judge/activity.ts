@@ -1,13 +1,13 @@
 /** A summary of a history for hunts and the minimizer. It is small enough to pass between processes. */
 
 import type { History } from '../../checkers/core/history/history.ts'
+import { findPhaseStart } from '../../checkers/run/phases.ts'
 import {
   type Episode,
   type FaultRecord,
   findObservations,
   type Json,
   readEpisodes,
-  readObservations,
 } from '../../checkers/shared/fault-events.ts'
 import { readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
@@ -58,7 +58,7 @@ export interface Activity {
   readonly mainStartNs?: number
 }
 
-interface JudgedRun extends Pick<Activity, 'assertions'> {
+export interface JudgedRun extends Pick<Activity, 'assertions'> {
   readonly run: RunRecord
   readonly verdict: VerdictRecord
 }
@@ -88,7 +88,7 @@ export const measureActivity = (
     calls: verdict.valid === false ? listCalls(run, history) : [],
     ...(verdict.valid === false && {
       episodeTimes: listEpisodeTimes(history),
-      mainStartNs: findStartOf(history, 'main') ?? 0,
+      mainStartNs: findPhaseStart(history, 'main') ?? 0,
     }),
   }
 }
@@ -105,11 +105,8 @@ const listOverlaps = (installed: readonly Episode[]): readonly string[] =>
 const isDuring = (time: number, { installedAt, healedAt }: Episode): boolean =>
   time >= installedAt! && time < (healedAt ?? Number.POSITIVE_INFINITY)
 
-const findStartOf = (history: History, phase: string): number | undefined =>
-  readObservations(history).find((one) => one.kind === 'phase' && one.phase === phase)?.time
-
 const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
-  const begun = findStartOf(history, 'main') ?? 0
+  const begun = findPhaseStart(history, 'main') ?? 0
   const starts = new Map<number, number>()
   return [...history.nemesis()].flatMap(({ time, value }) => {
     const { phase, episode } = (value ?? {}) as FaultRecord
@@ -121,8 +118,8 @@ const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
 }
 
 const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
-  const begun = findStartOf(history, 'main') ?? 0
-  const over = findStartOf(history, 'recovery') ?? Number.POSITIVE_INFINITY
+  const begun = findPhaseStart(history, 'main') ?? 0
+  const over = findPhaseStart(history, 'recovery') ?? Number.POSITIVE_INFINITY
   const choices = new Map(findObservations(history, 'choices').map((one) => [one.operation, one.choices]))
   return [...history.operations()]
     .map(({ invoke }) => invoke)

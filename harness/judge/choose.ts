@@ -53,12 +53,9 @@ export const chooseCheckers = async (
 }
 
 /** Applies the chosen options to a checker. */
-const configureChecker = (
-  name: string,
-  { check, configurable }: CheckerPlugin,
-  { options = {}, initial, initials, failedCas }: CheckerChoice,
-): Checker => {
-  const start = initialStates({ initial, initials })
+const configureChecker = (name: string, { check, configurable }: CheckerPlugin, choice: CheckerChoice): Checker => {
+  const { options = {}, failedCas } = choice
+  const start = initialStates(choice)
   const begins = Object.keys(start).length > 0
   if (failedCas !== undefined) throw checkerWithoutOption(name, 'failed-cas')
   if (begins && !configurable?.acceptsInitialValues) throw checkerWithoutOption(name, 'initial')
@@ -137,35 +134,22 @@ const checkerWithoutOption = (name: string, option: string | undefined): OptionE
   new OptionError(`--${option}: only works with models, and ${name} is a checker`)
 
 /** Returns the first option in the user's choice that applies only to models, such as `--promise`. */
-const modelOption = ({
-  consistency,
-  failedCas,
-  initial,
-  initials,
-}: { readonly [option in keyof CheckerChoice]: CheckerChoice[option] | undefined }): string | undefined => {
+const modelOption = ({ consistency, failedCas, initial, initials }: CheckerChoice): string | undefined => {
   if (consistency !== undefined) return 'promise'
   if (failedCas !== undefined) return 'failed-cas'
   return (initial ?? initials) === undefined ? undefined : 'initial'
 }
 
 /** Applies the chosen settings to a model. */
-export const applyModelSettings = (model: Model, { failedCas, initial, initials }: CheckerChoice): Model => {
-  if (failedCas === undefined && initial === undefined && initials === undefined) return model
-  return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () =>
-    configureModel(model, {
-      ...omitUndefined({ failedCas }),
-      ...initialStates({ initial, initials }),
-    }),
-  )
+export const applyModelSettings = (model: Model, choice: CheckerChoice): Model => {
+  const { failedCas } = choice
+  const settings = { ...omitUndefined({ failedCas }), ...initialStates(choice) }
+  if (Object.keys(settings).length === 0) return model
+  return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () => configureModel(model, settings))
 }
 
 /** Converts the user's initial values to the format that models and checkers expect. */
-const initialStates = ({
-  initial,
-  initials,
-}: {
-  readonly [option in 'initial' | 'initials']?: CheckerChoice[option] | undefined
-}) => ({
+const initialStates = ({ initial, initials }: CheckerChoice) => ({
   ...(initial === undefined ? {} : { initial: initial.value }),
   ...(initials === undefined ? {} : { initials }),
 })

@@ -14,17 +14,9 @@ export type ReportedVerdict = JudgeResult & { readonly report: ReportText }
  * Checks one run and creates its report. A malformed input results in a verdict, not an exception.
  * @throws on a bug in a checker
  */
-export const judgeRun = async (
-  input: JudgeInput,
-  limits: CheckLimits,
-  reportMode: ReportMode,
-): Promise<ReportedVerdict> => {
+export const judgeRun = (input: JudgeInput, limits: CheckLimits, reportMode: ReportMode): Promise<ReportedVerdict> => {
   const judge = new RunJudge()
-  try {
-    return await judge.judge(input, limits, reportMode)
-  } finally {
-    judge.close()
-  }
+  return judge.judge(input, limits, reportMode).finally(() => judge.close())
 }
 
 type CheckerThread = Pick<JudgePool, 'judge' | 'close'>

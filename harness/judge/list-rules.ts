@@ -34,9 +34,7 @@ export const listRules = ({ workloads, programWorkloads, checkers }: Catalog): r
   const listed = new Map<string, ListedRule>()
   const add = (rule: Rule, user: string): void => {
     const key = `${rule.says} ${rule.isMain === true}`
-    const known = listed.get(key) ?? { rule, users: new Set() }
-    listed.set(key, known)
-    known.users.add(user)
+    listed.getOrInsert(key, { rule, users: new Set() }).users.add(user)
   }
   for (const rule of Object.values(runRules)) add(rule, 'every run')
   for (const [name, workload] of workloads) for (const rule of listRulesOf(workload)) add(rule, name)

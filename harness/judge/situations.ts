@@ -49,9 +49,7 @@ export class SituationCoverage {
 
   private updateCurrent(): void {
     const faults = [...new Set(this.activeFaults.values())].toSorted().join('+') || 'no fault'
-    const known = this.seen.get(faults)
-    this.current = known ?? new Set()
-    if (known === undefined) this.seen.set(faults, this.current)
+    this.current = this.seen.getOrInsert(faults, new Set())
   }
 }
 

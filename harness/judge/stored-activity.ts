@@ -2,21 +2,14 @@
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readExpectedAssertions } from '../../results/contracts/assertions.ts'
-import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import { files } from '../../results/store.ts'
-import { type Activity, measureActivity } from './activity.ts'
+import { type Activity, type JudgedRun, measureActivity } from './activity.ts'
 import { measureFailovers } from './failovers.ts'
 import { listSituations } from './situations.ts'
 
-interface StoredRun {
-  readonly folder: string
-  readonly run: RunRecord
-  readonly verdict: VerdictRecord
-}
-
 export const measureStoredRun = (
-  { folder, run, verdict }: StoredRun,
+  { folder, run, verdict }: JudgedRun & { readonly folder: string },
   history: History,
   { logs = [] }: Evidence,
 ): Activity => {

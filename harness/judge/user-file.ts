@@ -136,7 +136,12 @@ const members = {
  * @throws UsageError
  */
 export const checkDefinition = (kind: keyof typeof members, place: string, found: unknown): void => {
-  checkMembers(kind, place, found)
+  if (typeof found !== 'object' || found === null)
+    throw new UsageError(`${place}: expected a ${kind} as its default export (export default {…})`)
+  const plugIn = found as Readonly<Record<string, unknown>>
+  for (const [name, type] of Object.entries(members[kind]))
+    if (typeof plugIn[name] !== type || plugIn[name] === null)
+      throw new UsageError(`${place}: ${name}: expected ${TYPE_NAMES[type]}, found ${kindOf(plugIn[name])}`)
   const { options, parameters } = found as Readonly<Record<string, object | undefined>>
   const problem = findDeclarationProblem(options ?? parameters ?? {})
   if (problem !== undefined) throw new UsageError(`${place}: ${problem}`)
@@ -146,15 +151,6 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: 'text',
   object: 'an object',
   function: 'a function',
-}
-
-const checkMembers = (kind: keyof typeof members, path: string, found: unknown): void => {
-  if (typeof found !== 'object' || found === null)
-    throw new UsageError(`${path}: expected a ${kind} as its default export (export default {…})`)
-  const plugIn = found as Readonly<Record<string, unknown>>
-  for (const [name, type] of Object.entries(members[kind]))
-    if (typeof plugIn[name] !== type || plugIn[name] === null)
-      throw new UsageError(`${path}: ${name}: expected ${TYPE_NAMES[type]}, found ${kindOf(plugIn[name])}`)
 }
 
 const kindOf = (value: unknown): string => (value === undefined ? 'nothing' : value === null ? 'null' : typeof value)

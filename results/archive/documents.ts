@@ -73,6 +73,48 @@ const build = z.object({
   image: z.string().exactOptional(),
   commit: z.string().exactOptional(),
 })
+export type Build = z.infer<typeof build>
+
+/** What a strategy has done in this session. */
+const strategyAccount = z.object({
+  name: z.string(),
+  runs: count,
+  violations: count.describe('runs with a violation'),
+  work: count.describe('what the scheduler has charged: on virtual time about the system calls'),
+  tookMs: z.number().describe('the time of its runs together'),
+  refusal: z.string().optional().describe('why it had no run at its last turn'),
+})
+export type StrategyAccount = z.infer<typeof strategyAccount>
+
+/** What a search has covered of one unit. One place and one way to fail may have several cases. */
+const unitCoverage = z.object({
+  unit: z.string().describe('what is counted, such as "kind of request"'),
+  places: count.describe('how many distinct ones the runs have shown'),
+  tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
+  left: count.describe('its cases that are untried, or had no verdict'),
+})
+export type UnitCoverage = z.infer<typeof unitCoverage>
+
+/** A case is a fault at one place, or a run that looks for places. More can appear until the level is complete. */
+const levelCoverage = z.object({
+  level: count,
+  name: z.string(),
+  isComplete: z.boolean().describe('whether all its cases are done, and those of the levels before it'),
+  done: count,
+  waiting: count,
+  undecided: count.describe('cases whose fault missed its place, or whose run had no verdict'),
+  missed: count.describe('those of them that only missed their place'),
+  leftMs: count.describe('how long one job would take for the waiting cases'),
+})
+export type LevelCoverage = z.infer<typeof levelCoverage>
+
+/** `calls` have succeeded in a small run of their own. `bounds` are the limits of the search, as phrases. */
+const sweepScope = z.object({
+  calls: texts,
+  otherCalls: texts.describe('those that no small run has tested'),
+  bounds: texts,
+})
+export type SweepScope = z.infer<typeof sweepScope>
 
 /** The fields that determine the exit code. */
 const conclusion = { outcome: z.enum(outcomes), reasons: z.array(reasonSchema) }
@@ -117,48 +159,15 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       ),
       lastNew: count.describe('number of runs after which the last new situation occurred'),
       rules: z.array(judgedRule).describe('each rule, with its best result in any run'),
-      strategies: z.array(
-        z.object({
-          name: z.string(),
-          runs: count,
-          violations: count.describe('runs with a violation'),
-          work: count.describe('what the scheduler has charged: on virtual time about the system calls'),
-          tookMs: z.number().describe('the time of its runs together'),
-          refusal: z.string().exactOptional().describe('why it had no run at its last turn'),
-        }),
-      ),
+      strategies: z.array(strategyAccount),
       boots: count.describe('how often runs on virtual time have started their cluster'),
       restores: count.describe('how often they have continued from a snapshot'),
       systematic: z
-        .array(
-          z.object({
-            unit: z.string().describe('what is counted, such as "kind of request"'),
-            places: count.describe('how many distinct ones the runs have shown'),
-            tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
-            left: count.describe('its cases that are untried, or had no verdict'),
-          }),
-        )
+        .array(unitCoverage)
         .exactOptional()
         .describe('what the systematic search on virtual time has covered'),
-      levels: z
-        .array(
-          z.object({
-            level: count,
-            name: z.string(),
-            isComplete: z.boolean().describe('whether all its cases are done, and those of the levels before it'),
-            done: count,
-            waiting: count,
-            undecided: count.describe('cases whose fault missed its place, or whose run had no verdict'),
-            missed: count.describe('those of them that only missed their place'),
-            leftMs: count.describe('how long one job would take for the waiting cases'),
-          }),
-        )
-        .exactOptional()
-        .describe('the levels of the systematic search'),
-      scope: z
-        .object({ calls: texts, otherCalls: texts.describe('those that no small run has tested'), bounds: texts })
-        .exactOptional()
-        .describe('the calls and the bounds to which the levels refer'),
+      levels: z.array(levelCoverage).exactOptional().describe('the levels of the systematic search'),
+      scope: sweepScope.exactOptional().describe('the calls and the bounds to which the levels refer'),
       least: z
         .object({
           level: count.describe('the level that the hunt must get through; 0 if only faults are required'),

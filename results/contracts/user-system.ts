@@ -1,6 +1,7 @@
 /** A user's own system, as the command line, `schism.config.ts`, `run.json` and findings all describe it. */
 
 import { z } from 'zod'
+import { omitUndefined } from '../defined.ts'
 
 const texts = z.array(z.string()).readonly()
 const name = z.string().exactOptional().describe('name in results')
@@ -89,3 +90,14 @@ export const mapPaths = (system: UserSystem, move: (path: string) => string): Us
     ...(allowMounts && { allowMounts: allowMounts.map(move) }),
   }
 }
+
+/** Applies `move` to the paths of a run's system, workload and plug-ins. Returns only these fields. */
+export const mapUserFiles = (
+  run: { readonly userSystem?: UserSystem; readonly workloadFile?: string; readonly plugIns?: readonly string[] },
+  move: (path: string) => string,
+) =>
+  omitUndefined({
+    userSystem: run.userSystem && mapPaths(run.userSystem, move),
+    workloadFile: run.workloadFile && move(run.workloadFile),
+    plugIns: run.plugIns?.map(move),
+  })

@@ -1,13 +1,25 @@
-/** Creates the record of a case from its run. */
+/** Creates the record of a case from its run, and the first fields of the record of a job. */
+import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
 import { type Conclusion, deriveConclusion, exitCodeOf, type Reason } from '../../../results/contracts/outcome.ts'
+import { storedVersions } from '../../../results/contracts/versions.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { relativePath } from '../../../results/platform.ts'
+import { version } from '../../base/version.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
 import { formatBriefly } from '../../judge/report.ts'
 import type { Case } from './case.ts'
+
+export const describeJob = (startedAt: Date, tookMs: number, config: string) => ({
+  version: storedVersions.ci,
+  schism: version,
+  startedAt: startedAt.toISOString(),
+  tookMs,
+  host: hostname(),
+  config,
+})
 
 /** Derives a case's result and exit code from its outcome and reasons. */
 export const deriveOutcomeFields = ({ outcome, reasons }: Conclusion) => ({

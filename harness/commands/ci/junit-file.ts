@@ -1,13 +1,11 @@
 /** Writes the results of `schism test`, `replay` and `hunt` as a JUnit file. */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { type CaseRecord, concludeMatrix } from '../../../results/ci/record.ts'
-import { storedVersions } from '../../../results/contracts/versions.ts'
 import { withFileError } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
-import { version } from '../../base/version.ts'
+import { describeJob } from './case-record.ts'
 
 /** A JUnit file. It is created at once, so that an invalid path fails before anything runs. */
 export class JUnitFile {
@@ -22,17 +20,8 @@ export class JUnitFile {
   /** @throws StoreError if the file can no longer be written */
   async write(cases: readonly CaseRecord[]): Promise<void> {
     const { junit } = await import('../../../results/ci/junit.ts')
-    this.fill(
-      junit({
-        version: storedVersions.ci,
-        schism: version,
-        startedAt: this.startedAt.toISOString(),
-        tookMs: wallTime().getTime() - this.startedAt.getTime(),
-        host: hostname(),
-        config: '',
-        ...concludeMatrix(cases.length, cases, []),
-      }),
-    )
+    const job = describeJob(this.startedAt, wallTime().getTime() - this.startedAt.getTime(), '')
+    this.fill(junit({ ...job, ...concludeMatrix(cases.length, cases, []) }))
   }
 
   private fill(text: string): void {

@@ -1,20 +1,17 @@
 /** Runs a matrix of cases and creates its record. */
 
-import { hostname } from 'node:os'
 import { type CaseRecord, type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import { INTERRUPTION, type Reason } from '../../../results/contracts/outcome.ts'
-import { storedVersions } from '../../../results/contracts/versions.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { shortenPath } from '../../../results/replay-command.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
-import { version } from '../../base/version.ts'
 import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'
 import type { Shard } from '../../search/memory/order.ts'
 import type { Case } from './case.ts'
-import { recordCaseNotRun } from './case-record.ts'
+import { describeJob, recordCaseNotRun } from './case-record.ts'
 import type { CiConfig } from './config.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { TimeBudget } from './time-budget.ts'
@@ -36,18 +33,13 @@ export interface MatrixOptions extends Pick<RunnerOptions, 'hunt' | 'folder' | '
 export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const { source, config, all, cases, shard, reports, executor, signal } = options
   const { budget: budgetMs } = config
-  const startedAt = wallTime().toISOString()
+  const startedAt = wallTime()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
   const printLine = (line: string): void => options.progress.printLine(line)
   const matrixDigest = computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16)
   const createRecord = (records: readonly CaseRecord[], problems: readonly Reason[]): CiRecord => ({
-    version: storedVersions.ci,
-    schism: version,
-    startedAt,
-    tookMs: Math.round(timeBudget.tookMs()),
-    host: hostname(),
-    config: source,
+    ...describeJob(startedAt, Math.round(timeBudget.tookMs()), source),
     output: shortenPath(options.folder),
     matrixDigest,
     ...omitUndefined({ shard, budgetMs }),

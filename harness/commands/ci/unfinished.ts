@@ -2,12 +2,10 @@
  * Keeps the reports of a job up to date while it runs. A CI service kills a job at its time limit, and the folder must
  * then show what was found so far, and never a pass.
  */
-import { hostname } from 'node:os'
 import { type CiRecord, concludeMatrix } from '../../../results/ci/record.ts'
 import type { Reason } from '../../../results/contracts/outcome.ts'
-import { storedVersions } from '../../../results/contracts/versions.ts'
 import { monotonicMs, wallTime } from '../../base/clock.ts'
-import { version } from '../../base/version.ts'
+import { describeJob } from './case-record.ts'
 import { openOutputFolder, writeReports } from './reports.ts'
 
 export const UNFINISHED: Reason = {
@@ -29,18 +27,7 @@ export class UnfinishedReports {
     config: string,
   ) {
     openOutputFolder(folder)
-    writeReports(
-      {
-        version: storedVersions.ci,
-        schism: version,
-        startedAt: wallTime().toISOString(),
-        tookMs: 0,
-        host: hostname(),
-        config,
-        ...concludeMatrix(0, [], [UNFINISHED]),
-      },
-      folder,
-    )
+    writeReports({ ...describeJob(wallTime(), 0, config), ...concludeMatrix(0, [], [UNFINISHED]) }, folder)
   }
 
   /** Writes the record soon, and at once if it has the first violation. The final reports name any failure to write. */

@@ -34,8 +34,7 @@ export class HistoryFollowers {
 
   /** Reports the progress of the run in a folder until there is a verdict or the returned function is called. */
   watch(folder: string, watcher: ProgressListener): () => void {
-    const follower = this.followers.get(folder) ?? new Follower(folder)
-    this.followers.set(folder, follower)
+    const follower = this.followers.getOrInsertComputed(folder, () => new Follower(folder))
     follower.watchers.add(watcher)
     follower.start()
     return () => {

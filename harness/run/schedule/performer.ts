@@ -3,6 +3,7 @@
  * schedule.
  */
 
+import { isRecord } from '../../../checkers/core/js-values.ts'
 import { type Mistake, pickMistake } from '../../../checkers/core/mistakes.ts'
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
@@ -318,17 +319,14 @@ export class EpisodeRunner {
  * would be invalid.
  */
 const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Json => {
-  if (!isObject(plan)) return plan
-  const known = { ...(targets.length > 0 ? { targets } : {}), ...(isObject(done) ? done : {}) }
+  if (!isRecord(plan)) return plan
+  const known = { ...(targets.length > 0 ? { targets } : {}), ...(isRecord(done) ? done : {}) }
   const filled = Object.fromEntries(
     Object.entries(plan).map(([field, value]) => [field, known[field as keyof typeof known] ?? value]),
   )
   const parsed = fault.schema.safeParse(filled)
   return parsed.success ? parsed.data : plan
 }
-
-const isObject = (value: Json): value is { readonly [field: string]: Json } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
 

@@ -2,10 +2,11 @@
 import { randomInt } from 'node:crypto'
 import { realpathSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
+import type { Build } from '../../../results/archive/documents.ts'
 import type { Reason } from '../../../results/contracts/outcome.ts'
 import type { RunSpec } from '../../../results/contracts/run.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
-import { mapPaths } from '../../../results/contracts/user-system.ts'
+import { mapUserFiles } from '../../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { isInside, relativePath } from '../../../results/platform.ts'
 import { compareVersions, findVersion, listSystemVersions } from '../../backends/shared/versions.ts'
@@ -18,13 +19,6 @@ import type { System } from '../../plugin/system.ts'
 import { breaksRule, type CheckOptions, checkFinding, type PlannedFinding } from '../guard/check.ts'
 import { executeExactPlan } from '../guard/known.ts'
 import type { BisectOptions } from './bisect.ts'
-
-export interface Build {
-  readonly name: string
-  readonly version?: string
-  readonly image?: string
-  readonly commit?: string
-}
 
 /**
  * Lists the released versions to compare.
@@ -56,15 +50,13 @@ export const listCommits = async (range: string, { system, userSystem }: RunSpec
   })
 }
 
-export interface BuildOptions {
+export interface BuildOptions extends Pick<CheckOptions, 'printLine' | 'signal'> {
   /** The run that shows the anomaly. */
   readonly spec: RunSpec
   readonly anomaly: string
   /** The shell command that builds a commit. */
   readonly build: string | undefined
   readonly executor: Executor
-  readonly printLine: (line: string) => void
-  readonly signal: AbortSignal
 }
 
 /** Creates the `measure` function for `bisect`. That function throws the signal's reason after an abort. */
@@ -137,13 +129,5 @@ const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const root = await git('rev-parse', '--show-toplevel')
   const move = (word: string): string =>
     isAbsolute(word) && isInside(root, word) ? `./${relativePath(realpathSync.native('.'), word)}` : word
-  const { userSystem, workloadFile, plugIns } = spec
-  return {
-    ...spec,
-    ...omitUndefined({
-      userSystem: userSystem && mapPaths(userSystem, move),
-      workloadFile: workloadFile && move(workloadFile),
-      plugIns: plugIns?.map(move),
-    }),
-  }
+  return { ...spec, ...mapUserFiles(spec, move) }
 }

@@ -69,8 +69,7 @@ export class KnownFindings {
 
   /** The state is `open` or `moved` only if the violation is the known one. */
   check(finding: PlannedFinding): Promise<FindingCheck> {
-    if (!this.checks.has(finding)) this.checks.set(finding, this.search(finding))
-    return this.checks.get(finding)!
+    return this.checks.getOrInsertComputed(finding, () => this.search(finding))
   }
 
   private async explain(violation: Violation, findings: readonly PlannedFinding[], mayGuess = false): Promise<boolean> {
@@ -139,8 +138,7 @@ export class KnownFindings {
   }
 
   private executeExact(finding: PlannedFinding): Promise<RunResult> {
-    if (!this.exactRuns.has(finding)) this.exactRuns.set(finding, executeExactPlan(finding, this.options))
-    return this.exactRuns.get(finding)!
+    return this.exactRuns.getOrInsertComputed(finding, () => executeExactPlan(finding, this.options))
   }
 
   /**

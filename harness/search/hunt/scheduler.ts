@@ -5,8 +5,12 @@
  * Work is counted, and never timed. So with one job, a seed gives the same runs on an idle and on a busy host, and a
  * budget only ends that sequence.
  */
+
+import type { StrategyAccount } from '../../../results/archive/documents.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { RunResult } from '../../executor/executor.ts'
+
+export type { StrategyAccount }
 
 /** A run that a strategy has planned. */
 export interface ChosenRun {
@@ -43,17 +47,6 @@ export interface Strategy {
   readonly isLate?: boolean
   /** Returns a run, or says why it has none now. */
   next(): ChosenRun | string
-}
-
-/** What a strategy has done in this session. */
-export interface StrategyAccount {
-  readonly name: string
-  runs: number
-  violations: number
-  work: number
-  tookMs: number
-  /** Why it had no run at its last turn. */
-  refusal?: string | undefined
 }
 
 /**

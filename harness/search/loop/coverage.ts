@@ -265,11 +265,8 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
 export const coverageToJson = (coverage: Coverage): object => {
   const { runs, situations, assertions, functions, rules, starts, lastNew } = coverage
   const { sweep, strategies, least } = coverage.search
-  const messages: Record<string, Set<string>> = {}
-  for (const situation of situations) {
-    messages[parseMessageKind(situation)] ??= new Set()
-    for (const fault of parseActiveFaults(situation)) messages[parseMessageKind(situation)]!.add(fault)
-  }
+  const messages = Map.groupBy(situations, parseMessageKind)
+  const listFaults = (own: readonly string[]): string[] => [...new Set(own.flatMap(parseActiveFaults))].toSorted()
   return {
     situations: situations.size,
     lastNew,
@@ -286,6 +283,6 @@ export const coverageToJson = (coverage: Coverage): object => {
     functions: functions.toJson(),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
-    messages: Object.fromEntries(Object.entries(messages).map(([kind, faults]) => [kind, [...faults].toSorted()])),
+    messages: Object.fromEntries([...messages].map(([kind, own]) => [kind, listFaults(own)])),
   }
 }

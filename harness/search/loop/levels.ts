@@ -1,47 +1,15 @@
 /** Measures and describes what a systematic search has covered. */
+
+import type { LevelCoverage, SweepScope, UnitCoverage } from '../../../results/archive/documents.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import { tally } from '../../../results/tally.ts'
 import { LEVELS, type Level, type SweepQueue, toGoalKey } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 
+export type { LevelCoverage, UnitCoverage }
+
 const LEVEL_NAMES = { 1: 'basic faults', 2: 'all single faults', 3: 'second faults' } as const
-
-export interface LevelCoverage {
-  readonly level: Level
-  readonly name: string
-  /** Whether all its cases are done, and those of the levels before it. */
-  readonly isComplete: boolean
-  /** A case is a fault at one place, or a run that looks for places. More can appear until the level is complete. */
-  readonly done: number
-  readonly waiting: number
-  /** The cases whose fault has missed its place, or whose run has no verdict. */
-  readonly undecided: number
-  /** Those of them that have only missed their place. */
-  readonly missed: number
-  /** How long one job would take for the waiting cases, at the pace so far. */
-  readonly leftMs: number
-}
-
-/** What the levels refer to. */
-export interface SweepScope {
-  /** The kinds of calls that have succeeded in a small run of their own, and the others of the samples. */
-  readonly calls: readonly string[]
-  readonly otherCalls: readonly string[]
-  /** The limits of the search, as phrases. */
-  readonly bounds: readonly string[]
-}
-
-/** What a search has covered of one unit, such as the kinds of requests. */
-export interface UnitCoverage {
-  readonly unit: string
-  /** The distinct places that runs have shown. */
-  readonly places: number
-  /** For each way to fail, the places at which it was tried. */
-  readonly tried: Readonly<Record<string, number>>
-  /** Its cases that no run has tried, or that had no verdict. One place and one way may have several cases. */
-  readonly left: number
-}
 
 export interface SweepCoverage {
   readonly units: readonly UnitCoverage[]

@@ -1,4 +1,5 @@
 /** The status line of a hunt: how much of the level is done, the time left, and what it is trying. */
+
 import { pluralize } from '../../../results/report/text.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeRun } from '../../executor/executor.ts'
@@ -6,16 +7,14 @@ import type { HuntLevel, LeastCoverage } from '../hunt/least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { Coverage } from './coverage.ts'
 import { describeOpenLevel, formatEffort, type LevelCoverage } from './levels.ts'
-import type { RunChooser } from './search.ts'
+import type { RunChooser, SearchOptions } from './search.ts'
 
 /** Counting the cases of all levels takes some time, ms. */
 const RECOUNT_MS = 1000
 
-export interface StatusOptions {
+export interface StatusOptions extends Pick<SearchOptions, 'budgetMs' | 'maxRuns'> {
   readonly chooser: Pick<RunChooser, 'summarize'>
   readonly coverage: Pick<Coverage, 'runs' | 'tookMs'>
-  readonly budgetMs: number
-  readonly maxRuns: number
   /** The level with which the hunt ends. */
   readonly level: HuntLevel | undefined
   readonly isBudgetOpen: boolean

@@ -10,6 +10,7 @@ import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import type { PlannedCall, PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
+import { drawLogUniform } from '../hunt/patterns.ts'
 import {
   findProofCalls,
   keepTimeSpan,
@@ -26,13 +27,13 @@ import { listEffectiveEpisodes, permuteNodes, toTimeline } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 /** Calls are kept within a distance from each chosen moment. This is the range of that distance, s. */
-const RADIUS_S = [0.005, 1] as const
+const RADIUS_S = { from: 0.005, to: 1 }
 /**
  * The range of the longest idle time in an excerpt, s. The upper end leaves time for a failover or the end of a lease.
  */
-const GAP_S = [0.2, 5] as const
+const GAP_S = { from: 0.2, to: 5 }
 /** The range of the time for which clients work before the first episode of a tail, s. */
-const LEAD_S = [0.03, 0.5] as const
+const LEAD_S = { from: 0.03, to: 0.5 }
 const SHORTEST_TAIL_S = 0.3
 /** The time between earlier calls of the proof that move to the start of a tail, s. */
 const PROOF_GAP_S = 0.03
@@ -42,9 +43,6 @@ const NEAR_S = 0.3
 const SUSPICION = 5
 /** Of a longer proof, this many calls are drawn. */
 const MAX_PROOF_CALLS = 10
-
-const drawLogUniform = (chance: Random, [from, to]: readonly [number, number]): number =>
-  from * (to / from) ** chance.float()
 
 /**
  * Draws a variant with a few of the episodes, the calls around them and around the proof, and less idle time. Small
@@ -78,11 +76,11 @@ interface Draft {
 const keepTail = ({ whole, proving, chance }: Draft): RunRecord => {
   const { episodes, calls = [] } = whole.schedule
   const end = calls.at(-1)?.at ?? 0
-  const first = episodes.at(-Math.round(drawLogUniform(chance, [1, episodes.length])))
+  const first = episodes.at(-Math.round(drawLogUniform({ from: 1, to: episodes.length }, chance)))
   const from =
     first === undefined || chance.int(1, 4) === 1
-      ? end - drawLogUniform(chance, [SHORTEST_TAIL_S, end])
-      : first.at! - drawLogUniform(chance, LEAD_S)
+      ? end - drawLogUniform({ from: SHORTEST_TAIL_S, to: end }, chance)
+      : first.at! - drawLogUniform(LEAD_S, chance)
   const tail = keepTimeSpan(whole, from, Number.POSITIVE_INFINITY)
   const earlier = proving
     .filter(({ at }) => at < from)
@@ -108,9 +106,9 @@ const keepMoments = (draft: Draft): RunRecord => {
     ...proving.map(({ at }) => at),
     found.calls.at(-1)?.at ?? 0,
   ]
-  const radius = drawLogUniform(chance, RADIUS_S)
+  const radius = drawLogUniform(RADIUS_S, chance)
   const calls = found.calls.filter(({ at }) => moments.some((one) => Math.abs(one - at) <= radius))
-  return limitGaps(withCalls(withEpisodes(whole, episodes), calls), drawLogUniform(chance, GAP_S))
+  return limitGaps(withCalls(withEpisodes(whole, episodes), calls), drawLogUniform(GAP_S, chance))
 }
 
 /**

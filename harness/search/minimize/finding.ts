@@ -6,7 +6,7 @@ import { basename, dirname, isAbsolute, join } from 'node:path'
 import { type FindingPlan, findingFiles, findingSpec, type HuntRecord } from '../../../results/contracts/finding.ts'
 import { INVARIANT_PREFIX } from '../../../results/contracts/outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
-import { mapPaths } from '../../../results/contracts/user-system.ts'
+import { mapUserFiles } from '../../../results/contracts/user-system.ts'
 import { storedVersions } from '../../../results/contracts/versions.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { relativePath } from '../../../results/platform.ts'
@@ -46,10 +46,12 @@ interface Minimized {
   readonly passingLog?: string | undefined
 }
 
-interface StoreOptions {
+export interface StoreOptions {
   readonly catalog: Catalog
   readonly executor: Executor
+  /** How the violation was found. */
   readonly effort: SearchEffort
+  /** A folder of findings to which to add this one, or the file of a finding that it replaces. */
   readonly findings?: string | undefined
   readonly hunted?: FindingPlan['hunted'] | undefined
 }
@@ -100,18 +102,13 @@ const writeFinding = (plan: FindingPlan, path: string): void => {
   const old = existsSync(path) ? readFinding(path) : undefined
   const nameRule = ({ system, violates }: FindingPlan) => `${system} ${violates.checker} ${violates.anomaly}`
   const { known, hunted } = { ...(old && nameRule(old) === nameRule(plan) && old), ...plan }
-  const { userSystem, workloadFile, plugIns, violates } = plan
   const shorten = (text: string): string => text.replaceAll(`${process.cwd()}/`, '').replaceAll(`${homedir()}/`, '~/')
-  const own = {
-    userSystem: userSystem && mapPaths(userSystem, toSharedPath),
-    workloadFile: workloadFile && toSharedPath(workloadFile),
-  }
-  const changes = omitUndefined({ ...own, plugIns: plugIns?.map(toSharedPath), known, hunted })
+  const changes = { ...mapUserFiles(plan, toSharedPath), ...omitUndefined({ known, hunted }) }
   withFileError(path, 'cannot be written', () => mkdirSync(dirname(path), { recursive: true }))
   writeAtomically(
     dirname(path),
     basename(path),
-    formatPlan({ ...plan, ...changes, violates: mapStrings(violates, shorten) }),
+    formatPlan({ ...plan, ...changes, violates: mapStrings(plan.violates, shorten) }),
   )
 }
 

@@ -9,7 +9,7 @@ import { shortenPath } from '../../../results/replay-command.ts'
 import type { ViolationCount } from '../../../results/sequential-test.ts'
 import { updateLatestLink } from '../../../results/store.ts'
 import { backends, isQuick } from '../../backends/index.ts'
-import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, describeRun, type Executor, type RunResult } from '../../executor/executor.ts'
 import { type Job, makeSearchJob } from '../../executor/job.ts'
@@ -23,7 +23,7 @@ import { choosePolicy } from '../policy/choose.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
-import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
+import { type Finding, type StoreOptions, storeFinding } from './finding.ts'
 import { minimizeHastily } from './hasty.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
@@ -33,9 +33,7 @@ import { describeSize, measureRunSize } from './size.ts'
 import { hasValidSchedule } from './valid-schedule.ts'
 import { findViolation, type Violation } from './violation.ts'
 
-export interface MinimizeOptions {
-  readonly executor: Executor
-  readonly catalog: Catalog
+export interface MinimizeOptions extends StoreOptions {
   /** No run starts after this time, ms. */
   readonly limitMs: number
   /**
@@ -43,13 +41,8 @@ export interface MinimizeOptions {
    * 0, a finding on virtual time is not replayed either, because each replay boots the cluster.
    */
   readonly maxRuns?: number | undefined
-  /** How the violation was found. */
-  readonly effort: SearchEffort
   /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
   readonly similarRuns?: Iterable<RunRecord> | undefined
-  /** A folder of findings to which to add this one, or the file of a finding that it replaces. */
-  readonly findings?: string | undefined
-  readonly hunted?: Finding['plan']['hunted'] | undefined
   /** Keeps a new bug from shrinking into a known one. */
   readonly excuse?: SearchOptions['excuse']
   readonly printLine: PrintLine

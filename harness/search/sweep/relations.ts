@@ -21,8 +21,7 @@ const knownLeaves = new WeakMap<object, readonly Leaf[]>()
 
 const listLeaves = (value: Json): readonly Leaf[] => {
   if (typeof value !== 'object' || value === null) return findLeaves(value)
-  if (!knownLeaves.has(value)) knownLeaves.set(value, findLeaves(value).slice(0, MAX_LEAVES))
-  return knownLeaves.get(value)!
+  return knownLeaves.getOrInsertComputed(value, () => findLeaves(value).slice(0, MAX_LEAVES))
 }
 
 /**

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 import { fieldsOf } from '../../../checkers/core/js-values.ts'
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { decodeText } from '../../../results/utf8.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { quoteUnsafeIntegers } from '../../base/long-integers.ts'
@@ -42,13 +43,7 @@ export interface Exchange {
 export const isWrite = ({ method, body }: Pick<Exchange, 'method'> & Partial<Pick<Exchange, 'body'>>): boolean =>
   /^(POST|PUT|PATCH|DELETE)$/.test(method) && !/^\s*(query\b|\{)/.test(`${fieldsOf(fieldsOf(body).json).query}`)
 
-export const parseJson = (json: string): unknown => {
-  try {
-    return JSON.parse(quoteUnsafeIntegers(json))
-  } catch {
-    return undefined
-  }
-}
+export const parseJson = (json: string): unknown => tryOr(undefined, () => JSON.parse(quoteUnsafeIntegers(json)))
 
 const readBody = ({ postData }: z.infer<typeof entry>['request']): Exchange['body'] => {
   if (!postData?.text && !postData?.params.length) return undefined
