@@ -58,8 +58,8 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     cpSync(join(root, 'corpus/programs/once.mjs'), join(cwd, 'once.mjs'))
     symlinkSync(process.execPath, join(tools, 'node'))
     symlinkSync((await findClient(openEngine())).program, join(tools, 'docker'))
-    symlinkSync('/usr/bin/perl', join(tools, 'perl'))
-    writeFileSync(join(tools, 'Installed.pm'), '1')
+    for (const name of ['sh', 'sleep']) symlinkSync(join('/bin', name), join(tools, name))
+    writeFileSync(join(tools, 'installed'), '#!/bin/sh\n', { mode: 0o755 })
     const source = join(import.meta.dirname, '../testing/without-ptrace.c')
     await execa('cc', ['-o', join(tools, 'without-ptrace'), source])
     // The isolated engine reaches no Debian mirror.
@@ -68,7 +68,6 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
       ['compiler', BUILD_TOOLS.packages],
       ['runtimes', BASIC_PACKAGES],
       ['runtimes', [...BASIC_PACKAGES, 'gdb']],
-      ['runtimes', [...BASIC_PACKAGES, 'perl']],
       ['etcd', ['etcd-server']],
     ] as const)
       images.push((await ensureDebianImage(openEngine(), label, { packages }, building)).name)
@@ -135,12 +134,13 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     expect(await tryRights(engine, image, RIGHTS[1]!)).toEqual({})
   })
 
+  // Any other runtime than the shell would cost another image.
   test.each([
-    ['at its start', "require 'PACKAGE'; exec 'node', 'once.mjs'"],
-    ['later', "fork or exec 'node', 'once.mjs'; sleep 1; require 'PACKAGE'; wait"],
+    ['at its start', 'installed; exec node once.mjs'],
+    ['later', 'exec 3<&0; node once.mjs <&3 & sleep 1; installed; wait'],
   ])('a script that misses a package in the engine %s runs in real time', async (_, script) => {
-    writeFileSync(join(cwd, 'node.pl'), script.replace('PACKAGE', join(tools, 'Installed.pm')))
-    const words = ['--program', 'perl node.pl', ...PROGRAM.slice(2), '--time-limit', '2']
+    writeFileSync(join(cwd, 'node.sh'), script)
+    const words = ['--program', 'sh -e node.sh', ...PROGRAM.slice(2), '--time-limit', '2']
     const { exitCode, all } = await inEngine('test', ...words)
     expect(all).toMatch(/running in real time: n\d/)
     expect(exitCode, all).toBe(0)
