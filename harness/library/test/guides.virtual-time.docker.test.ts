@@ -14,11 +14,13 @@ test(
   async () => {
     let at = createProject()
     const steps = readSteps('tutorials/application.md')
-    const fix = steps.findIndex(({ text }) => text.startsWith('sed '))
+    const hunt = steps.findIndex(({ text }) => text.includes(' hunt '))
+    for (const step of steps.slice(0, hunt)) at = await runGuideStep(step, at)
+    // A search waits this long after nearly each fault, while the worker polls. No timer of the shop exceeds 2 s.
+    await runGuideStep({ text: `sed -i "s/settle: '10s'/settle: '3s'/" shop.schism.js` }, at)
     // The budget only allows for a slow machine.
-    const limits = ' hunt --budget 1h --shrink-runs 25 '
-    for (const step of steps.slice(0, fix))
-      at = await runGuideStep({ ...step, text: step.text.replace(' hunt ', limits) }, at)
+    const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --budget 1h --shrink-runs 25 ')
+    await runGuideStep({ ...steps[hunt], text: limited }, at)
     const run = join(at, 'results/runs/latest')
     const page = readFileSync(join(run, 'report.md'), 'utf8')
     expect(page).toMatch(/worker → payments #\d+: POST \/charges.*worker → payments #\d+: POST \/charges/s)
@@ -29,7 +31,7 @@ test(
     const [finding = ''] = listFindings(join(at, 'findings'))
     const hunted = { faults: ['request:lose-answer'] }
     writeFileSync(finding, JSON.stringify({ ...JSON.parse(readFileSync(finding, 'utf8')), hunted }))
-    for (const step of steps.slice(fix)) at = await runGuideStep(step, at)
+    for (const step of steps.slice(hunt + 1)) at = await runGuideStep(step, at)
   },
   TIMEOUT_MS,
 )
