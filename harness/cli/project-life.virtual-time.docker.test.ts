@@ -7,6 +7,7 @@ import { readCiRecord } from '../../results/ci/record.ts'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { pathInPackage } from '../base/version.ts'
 import { playAction } from '../testing/github-action.ts'
+import { SHOP_EXAMPLE } from '../testing/shop.ts'
 
 const [cwd, outside] = [createTestFolder(), createTestFolder()]
 const installed = join(cwd, 'node_modules/schism')
@@ -52,8 +53,8 @@ const service = (name: string) => ({
 
 const FILES = {
   'src/app.py': APP,
-  'image/Dockerfile':
-    'FROM schism/base:bookworm\nRUN apt-get update && apt-get install -y --no-install-recommends python3\n',
+  // The shop's image has Python, and other tests have built and unpacked it.
+  'image/Dockerfile': readFileSync(join(SHOP_EXAMPLE, 'Dockerfile'), 'utf8'),
   'compose.yaml': JSON.stringify({
     services: {
       api: { ...service('api'), ports: ['8000'], depends_on: ['ledger'] },
