@@ -8,7 +8,7 @@ import { distance } from 'fastest-levenshtein'
 const SYNONYMS: Readonly<Record<string, string>> = {
   // Commands
   test: 'run start exec up',
-  hunt: 'fuzz search explore find',
+  hunt: 'fuzz search explore find campaign',
   check: 'analyze analyse verify validate',
   replay: 'rerun repro reproduce repeat retry',
   shrink: 'minimize minimise reduce',
@@ -23,6 +23,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   runs: 'history results seeds repeat times',
   concurrency: 'clients threads users vus workers',
   rate: 'rps qps throughput',
+  backend: 'cluster',
   nodes: 'replicas node-count size n',
   faults: 'fault nemesis chaos inject failures',
   jobs: 'parallel parallelism j',
@@ -43,7 +44,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   postgres: 'pg psql postgresql',
   linearizable: 'strong atomic linear strict',
   sim: 'simulation simulator simulated',
-  'virtual-time': 'virtual deterministic',
+  'virtual-time': 'virtual deterministic lockstep',
   docker: 'container containers podman compose',
 }
 
@@ -53,7 +54,7 @@ export const findClosestName = (given: string, known: readonly string[]): string
   const [synonym] =
     Object.entries(SYNONYMS).find(([name, others]) => known.includes(name) && others.split(' ').includes(word)) ?? []
   const near = known
-    .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(word, name.toLowerCase()) }))
+    .map((name) => ({ name, off: name.startsWith(given) || name.endsWith(`:${given}`) ? 1 : distance(word, name.toLowerCase()) }))
     .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
   const isNear =
     near !== undefined &&

@@ -68,3 +68,8 @@ test.each([
   expect(() => checkPlan('plan', { fault: 'own', plan: { targets: 'one' } }, context)).toThrow(message)
   expect(() => generateSchedule({ ...context, timeLimitS: 10, random: random(1) })).toThrow(message)
 })
+
+test('a fault with effect in place of effects is refused', () => {
+  const context = { faults: new Map([['own', { ...faults.get('kill')!, effect: { freezes: true } }]]), topology }
+  expect(() => checkPlan('plan', { fault: 'own', plan: { targets: 'one' } }, context)).toThrow('did you mean "effects"')
+})

@@ -36,6 +36,7 @@ const effectsSchema = z
  * @throws UsageError
  */
 export const checkEffects = (name: string, fault: Fault, plan: Json): void => {
+  if ('effect' in fault) throw new UsageError(`fault ${name}: unknown member "effect"; did you mean "effects"?`)
   const [issue] = effectsSchema.safeParse(findEffects(fault, plan)).error?.issues ?? []
   if (issue === undefined) return
   const known = Object.keys(effectsSchema.shape).filter((one) => one !== 'onlyDelays')
