@@ -2,6 +2,7 @@
 export const FAULT_GROUPS: Readonly<Record<string, RegExp>> = {
   'control groups': /^(pause|memory|disk-slow|cpu)$/,
   'clocks and damage': /^(clock-|damage|bandwidth|corrupt|crash-loop)/,
-  'disks, members and versions': /^(disk-|lose-unsynced|wipe|membership|version)/,
+  'disks and members': /^(disk-|lose-unsynced|membership)/,
+  'versions and wipes': /^(version|wipe)/,
   'links and processes': /./,
 }

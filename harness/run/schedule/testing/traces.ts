@@ -124,8 +124,10 @@ const wrongClocks = async (cluster: RunningCluster): Promise<readonly string[]> 
   )
 }
 
+/** A change of version keeps the stopped container for its log, until the cluster is removed. */
 const containersOf = async (engine: Engine, runId: string): Promise<readonly string[]> => {
   const filters = JSON.stringify({ label: [`${labelKeys.run}=${runId}`] })
   const list = await engine.listContainers({ all: true, filters })
-  return list.map(({ Names }) => Names[0] ?? '').toSorted()
+  const isReplaced = (name: string, state: string): boolean => state === 'exited' && /-before-\d+$/.test(name)
+  return list.flatMap(({ Names: [name = ''], State }) => (isReplaced(name, State) ? [] : name)).toSorted()
 }
