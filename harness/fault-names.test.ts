@@ -5,7 +5,7 @@ import { product, withoutComments } from './testing/sources.ts'
 
 /** Each reason, with the files that may name faults for it. */
 const exceptions: Readonly<Record<string, readonly string[]>> = {
-  'stored files have names': ['results/contracts/former-faults.ts', 'results/contracts/history-migration.ts'],
+  'stored files have names': ['results/contracts/former-faults.ts', 'checkers/shared/implied-effects.ts'],
   'the checkers of a stored run depend only on the names in its run.json': ['harness/judge/plan-workload.ts'],
   'the engine creates these faults': ['harness/run/schedule/built-in.ts'],
   'users write these names, or get them as defaults': [

@@ -25,7 +25,6 @@ import { basename, join, resolve } from 'node:path'
 import type { HistoryEvent } from '../checkers/core/history/history.ts'
 import { codeOf } from '../checkers/core/js-values.ts'
 import { tryOr } from '../checkers/core/try-or.ts'
-import { toStoredEvent } from './contracts/history-migration.ts'
 import type { RunRecord, VerdictRecord } from './contracts/run.ts'
 import { linkFolder, replaceLink } from './platform.ts'
 import { readTextFile } from './regular-file.ts'
@@ -208,7 +207,7 @@ export class HistoryLog {
   }
 
   append(event: HistoryEvent): void {
-    const { index, time, type, process, f, key, value = null, node, servedBy, error } = toStoredEvent(event)
+    const { index, time, type, process, f, key, value = null, node, servedBy, error } = event
     const fields = { index, time, type, process, f, key, value, node, servedBy, error }
     this.#lines += `${JSON.stringify(fields)}\n`
     if (this.#lines.length > FLUSH_CHARACTERS) this.flush()

@@ -9,6 +9,7 @@ import type { CrashSite } from './crash-site.ts'
 import type { Departure } from './departures.ts'
 import type { FaultEffects } from './fault-effects.ts'
 import type { ProbedAction, Settling } from './final-events.ts'
+import { inferEffects } from './implied-effects.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
 
@@ -333,7 +334,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
         healedAt: undefined,
         endedAt: undefined,
         harm: record.harm,
-        effects: record.effects ?? {},
+        effects: record.effects ?? inferEffects(event.f, record.planned),
         targets: [],
         done: null,
         installMs: undefined,

@@ -91,9 +91,13 @@ const KEY_FORM = String.raw`eyJ[\w-]+\.[\w-]+\.[\w-]*|(?:[rs]k|gh[ops]|glpat|xox
 const NAMED_TOKEN = new RegExp(`${SECRET_FIELD}$|^token$`, 'i')
 const RANDOM_TOKEN = new RegExp(`${TOKEN_FIELD}$`, 'i')
 
-/** Whether a field of an input or an answer has a token. A short word there also occurs inside other values. */
+/**
+ * Whether a field of an input or an answer has a token. A short word there also occurs inside other values. A number
+ * named `token` is a fencing token, whose order a mask would destroy.
+ */
 export const isToken = (field: string, value: string): boolean =>
   value.length >= 8 &&
+  !(/^(fencing.?)?token$/i.test(field) && /^\d+$/.test(value)) &&
   ((value.length >= 16 && NAMED_TOKEN.test(field)) || (RANDOM_TOKEN.test(field) && isRandom(value)))
 
 /** `"token": "…"`, also inside a string of JSON; `token=…`, `token => '…'` and `Bearer …`. */

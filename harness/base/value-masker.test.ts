@@ -60,3 +60,8 @@ test('a secret that an answer has as a number is masked too', () => {
   addSecret('4111111111111112', 'CARD')
   expect(new ValueMasker().mask({ cards: [4111111111111112, 7] })).toEqual({ cards: ['{env:CARD}', 7] })
 })
+
+test('a fencing token keeps its order, and a numeric secret under another name is masked', () => {
+  const value = { token: '1700000000000000002', accessToken: '1700000000000000777' }
+  expect(new ValueMasker().mask(value)).toEqual({ token: value.token, accessToken: expect.stringContaining('***') })
+})

@@ -5,9 +5,11 @@ import { listFinishedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { listWorkingActions } from '../../checkers/run/stopped-actions.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { backendTraits } from '../../results/contracts/backends.ts'
+import { hasReason } from '../../results/contracts/outcome.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../results/contracts/schedule.ts'
 import { ask, type Experiment } from './experiments.ts'
+import type { Executed } from './references.ts'
 
 export const withoutFaults = (
   run: RunRecord,
@@ -21,7 +23,7 @@ export const withoutFaults = (
  * Finds the actions that still work and the jobs that have ended in a control. Its clients go on at the full rate until
  * the last query of `history`. So a stock that has sold out there does so here too, and a session that has expired.
  */
-export function* observeControl(run: RunRecord, history: History): Experiment<{ history: History }, Observation[]> {
+export function* observeControl(run: RunRecord, history: History): Experiment<Executed, Observation[]> {
   if (!backendTraits[run.backend].isDeterministic || run.schedule.episodes.length === 0) return []
   const lastQueryNs = [...history.operations()].at(-1)?.invoke.time ?? 0
   const lastNs = Math.max(lastQueryNs, findPhaseStart(history, 'final') ?? 0)
@@ -31,7 +33,7 @@ export function* observeControl(run: RunRecord, history: History): Experiment<{ 
   return yield* ask({ run: control, purpose: 'the same run without its faults', read: readControl })
 }
 
-const readControl = ({ history }: { history: History }): Observation[] => {
-  const working = listWorkingActions(history)
+const readControl = ({ history, reasons }: Executed): Observation[] => {
+  const working = hasReason({ reasons }, 'interrupted') ? undefined : listWorkingActions(history)
   return working ? [{ kind: 'control', working, finished: listFinishedJobs(history) }] : []
 }

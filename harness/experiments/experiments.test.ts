@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import { ask, Experiments } from './experiments.ts'
 
-const toRun = (seed: number, id = 'a') => ({ seed, id, command: `schism replay ${id}` }) as RunRecord
+const toRun = (seed: number, id = 'a') => ({ seed, id, backend: 'sim', command: `schism replay ${id}` }) as RunRecord
 
 const open = (...reasons: { code: string }[][]) => {
   const experiments = new Experiments()
@@ -41,9 +41,16 @@ test('runs with one key share their answer', async () => {
 test.each([
   ['interrupted', 2],
   ['infrastructure', 2],
+  ['abandoned', 2],
   ['vacuous', 1],
 ])('after the reason %s, two questions take %d runs', async (code, runs) => {
   const { executed, conduct } = open([{ code }])
   for (const _ of [1, 2]) await conduct(double(toRun(1)))
   expect(executed).toHaveLength(runs)
+})
+
+test('a run in real time is executed for each question', async () => {
+  const { executed, conduct } = open()
+  for (const _ of [1, 2]) await conduct(double({ ...toRun(1), backend: 'docker' }))
+  expect(executed).toHaveLength(2)
 })

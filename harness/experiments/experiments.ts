@@ -1,8 +1,9 @@
 /**
  * An experiment learns a fact by executing other runs: the same run without a fault, the same calls one at a time. It
- * is a generator that only asks for runs and concludes from them. One loop executes them, each once.
+ * is a generator that only asks for runs and concludes from them. One loop executes them, each once if it repeats exactly.
  */
-import { hasReason, listErrorReasons } from '../../results/contracts/outcome.ts'
+import { backendTraits } from '../../results/contracts/backends.ts'
+import { isLimitOfBackend, outcomeOfReason } from '../../results/contracts/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import { computeDigest } from '../base/digest.ts'
 
@@ -28,6 +29,10 @@ export function* ask<Result, Answer>(question: Question<Result, Answer>): Experi
 /** Two executions of one plan differ in these fields. */
 export const toPlan = (run: RunRecord): object => ({ ...run, id: '', startedAt: '', clockOrigin: '', command: '' })
 
+/** A failure says nothing about the run, so the next question executes it again. */
+const isConclusive = ({ reasons }: VerdictRecord): boolean =>
+  !reasons.some((one) => isLimitOfBackend(one) || ['error', 'interrupted'].includes(outcomeOfReason(one)))
+
 export class Experiments<Result extends { readonly verdict: VerdictRecord }> {
   private readonly answers = new Map<string, unknown>()
 
@@ -42,9 +47,7 @@ export class Experiments<Result extends { readonly verdict: VerdictRecord }> {
     if (this.answers.has(digest)) return this.answers.get(digest)
     const result = await execute(run, purpose)
     const answer = read(result)
-    // A failure says nothing about the run, so the next question executes it again.
-    const hasFailed = listErrorReasons(result.verdict).length > 0 || hasReason(result.verdict, 'interrupted')
-    if (!hasFailed) this.answers.set(digest, answer)
+    if (isConclusive(result.verdict) && backendTraits[run.backend].isDeterministic) this.answers.set(digest, answer)
     return answer
   }
 }

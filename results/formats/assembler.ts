@@ -12,7 +12,6 @@
 import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../checkers/core/history/history.ts'
 import { primitive } from '../../checkers/core/model.ts'
 import { RUN_IN_PROGRESS_EVENT } from '../../checkers/shared/quiescence.ts'
-import { upgradeEvent } from '../contracts/history-migration.ts'
 import { type EventSink, excerpt, type RawEvent, type ReadOptions } from './format.ts'
 import { FormatError } from './format-error.ts'
 import { isPair, splitKeyValue } from './jepsen.ts'
@@ -183,7 +182,7 @@ export class HistoryAssembler implements EventSink {
 
   private append(event: EventInput, line: number): void {
     try {
-      this.builder.add(upgradeEvent(event))
+      this.builder.add(event)
     } catch (error) {
       if (error instanceof HistoryError)
         throw new FormatError(

@@ -6,7 +6,6 @@
 
 import { type History, type HistoryEvent, INVOKE, NEMESIS, NONE } from '../../checkers/core/history/history.ts'
 import { fieldNames, keyNames } from '../../checkers/shared/key-names.ts'
-import { toStoredEvent } from '../contracts/history-migration.ts'
 import { FormatError } from './format-error.ts'
 
 /** Writers by format name. Each yields the text of a history in chunks. */
@@ -32,7 +31,7 @@ const writeEdn = (history: History): Iterable<string> => {
 function* toChunks(history: History, lineOf: (event: HistoryEvent) => string): Generator<string, void, undefined> {
   let text = ''
   for (const event of history) {
-    text += lineOf(toStoredEvent(event))
+    text += lineOf(event)
     if (text.length < CHUNK_LENGTH) continue
     yield text
     text = ''

@@ -2,7 +2,6 @@
 
 import { type EventInput, type History, HistoryBuilder, HistoryError } from '../../../checkers/core/history/history.ts'
 import { fieldsOf, toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
-import { upgradeEvent } from '../../../results/contracts/history-migration.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 
@@ -48,7 +47,7 @@ const buildHistory = (events: readonly HistoryEvent[]): History => {
       const unknown = Object.keys(event).find((name) => !EVENT_MEMBERS.includes(name))
       if (unknown !== undefined)
         throw new HistoryError(`unknown member ${unknown}; a result is the value of its completion`)
-      builder.add(upgradeEvent({ ...event, value: toRecordable(event.value) }) satisfies EventInput)
+      builder.add({ ...event, value: toRecordable(event.value) } satisfies EventInput)
     } catch (error) {
       if (!(error instanceof HistoryError || error instanceof UncomparableValue)) throw error
       throw new UsageError(`event ${at}: ${error.message}`)

@@ -21,7 +21,7 @@ export interface MemoryOptions {
   readonly catalog?: Catalog
   readonly limits: CheckLimits
   readonly withActivity?: boolean
-  /** Given for a simulation, which tells it of each message. */
+  /** Given for a simulation, which tells it of each message. Checkers get its values as they are. */
   readonly situations?: SituationCoverage | undefined
 }
 
@@ -59,7 +59,8 @@ export class MemoryLog implements RunLog {
       this.options.situations?.handleEvent(event)
       this.events.push(event)
     }
-    return withSanitizedEvents({ append, flush: () => {}, close: () => {} })
+    const log = { append, flush: () => {}, close: () => {} }
+    return this.options.situations ? log : withSanitizedEvents(log)
   }
 
   async save({ assertions }: EndedRun): Promise<void> {
@@ -67,7 +68,7 @@ export class MemoryLog implements RunLog {
   }
 
   async readHistory(): Promise<History> {
-    this.history ??= History.from(this.events.map(asStored))
+    this.history ??= History.from(this.options.situations ? this.events : this.events.map(asStored))
     return this.history
   }
 

@@ -1,15 +1,17 @@
 import { expect, test } from 'vitest'
+import { History } from '../../../checkers/core/history/history.ts'
 import { withDurabilityRule } from '../../../checkers/run/durability.ts'
 import { findClockShiftMs } from '../../../checkers/shared/clock-shift.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { readEpisodes } from '../../../checkers/shared/fault-events.ts'
+import { inferEffects } from '../../../checkers/shared/implied-effects.ts'
 import { buildRunHistory, episode, read } from '../../../checkers/testing/run-histories.ts'
-import { upgradeEvent } from '../../../results/contracts/history-migration.ts'
 import { loadPlugIns } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { checkPlan } from './check.ts'
-import { findEffects } from './effects.ts'
+import { findEffects, findRecordedEffects } from './effects.ts'
 import { generateSchedule } from './generate.ts'
 
 const faults = await loadPlugIns('faults')
@@ -30,10 +32,7 @@ test.each([...faults])('the effects of %s are those that a stored history implie
     .flatMap((plan) => RARE_FIELDS.map((fields) => ({ ...plan, ...fields }) as Json))
     .filter((plan) => fault.schema.safeParse(plan).success)
   expect(plans).not.toEqual([])
-  for (const planned of plans) {
-    const { value } = upgradeEvent({ process: 'nemesis', f, value: { phase: 'inject', planned } })
-    expect(value).toStrictEqual({ phase: 'inject', planned, effects: findEffects(fault, planned) })
-  }
+  for (const planned of plans) expect(inferEffects(f, planned)).toStrictEqual(findEffects(fault, planned))
 })
 
 const runWith = (effects: Fault['effects'], plan: Json) => {
@@ -72,4 +71,17 @@ test.each([
 test('a fault with effect in place of effects is refused', () => {
   const context = { faults: new Map([['own', { ...faults.get('kill')!, effect: { freezes: true } }]]), topology }
   expect(() => checkPlan('plan', { fault: 'own', plan: { targets: 'one' } }, context)).toThrow('did you mean "effects"')
+})
+
+test.each([
+  ['clock-jump', faults.get('clock-jump'), false, { clockShiftMs: 500 }],
+  ['disk-full', {}, false, { diskError: 'full' }],
+  ['brownout', { effects: { powerFailure: 'certain' } }, true, { powerFailure: 'certain' }],
+  ['clockwork', { effects: {} }, true, {}],
+])('a history that is made from events gives checkers the effects of %s', (f, fault, isRecorded, expected) => {
+  const effects = findRecordedEffects(f, fault, { ms: 500 })
+  expect(effects !== undefined).toBe(isRecorded)
+  const value = { phase: 'inject', episode: 0, planned: { ms: 500 }, effects }
+  const history = History.from([{ index: 0, time: 0, type: 'invoke', process: 'nemesis', f, value }])
+  expect(readEpisodes(history)[0].effects).toEqual(expected)
 })

@@ -1,7 +1,9 @@
 /** Evaluates the effects that a fault declares. */
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import type { FaultEffects } from '../../../checkers/shared/fault-effects.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { inferEffects } from '../../../checkers/shared/implied-effects.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -15,6 +17,13 @@ export const findEffects = ({ effects, onlyDelays }: Fault, plan: Json): FaultEf
 }
 
 const flag = z.literal(true)
+
+/** The effects that a history must record: those that the fault declares, unless a reader would infer the same. */
+export const findRecordedEffects = (name: string, fault: Fault, plan: Json): FaultEffects | undefined => {
+  if (fault.effects === undefined && !fault.onlyDelays) return undefined
+  const effects = findEffects(fault, plan)
+  return isDeepStrictEqual(effects, inferEffects(name, plan)) ? undefined : effects
+}
 
 const effectsSchema = z
   .strictObject({

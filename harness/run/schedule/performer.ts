@@ -15,7 +15,7 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { Fault, Injection } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import { containsPlaceholder, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
-import { findEffects } from './effects.ts'
+import { findRecordedEffects } from './effects.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
 
@@ -126,8 +126,7 @@ export class EpisodeRunner {
       phase: 'inject',
       episode: number,
       planned: plan,
-      ...omitUndefined({ harm: fault.harm }),
-      effects: findEffects(fault, plan),
+      ...omitUndefined({ harm: fault.harm, effects: findRecordedEffects(name, fault, plan) }),
     })
     const startedAt = clock.now()
     this.active.add(number)
