@@ -54,7 +54,10 @@ export const findClosestName = (given: string, known: readonly string[]): string
   const [synonym] =
     Object.entries(SYNONYMS).find(([name, others]) => known.includes(name) && others.split(' ').includes(word)) ?? []
   const near = known
-    .map((name) => ({ name, off: name.startsWith(given) || name.endsWith(`:${given}`) ? 1 : distance(word, name.toLowerCase()) }))
+    .map((name) => ({
+      name,
+      off: name.startsWith(given) || name.endsWith(`:${given}`) ? 1 : distance(word, name.toLowerCase()),
+    }))
     .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
   const isNear =
     near !== undefined &&
