@@ -66,7 +66,7 @@ const commands = [
   'list no-such-kind',
   'show recorded/redis-sentinel-set',
   'show nowhere',
-  'diff recorded/redis-sentinel-set recorded/redis-sentinel-set',
+  'show recorded/redis-sentinel-set recorded/redis-sentinel-set',
   'test raft --backend sim --time-limit 2',
   'test raft --backend sim --plan findings/raft/RA3/plan.json',
   'test raft --backend sim --time-limit 2 --runs 2',

@@ -1,6 +1,6 @@
 /**
  * An experiment learns a fact by executing other runs: the same run without a fault, the same calls one at a time. It
- * is a generator that only asks for runs and concludes from them. One loop executes them, each once if it repeats exactly.
+ * is a generator that only asks for runs and concludes from them. One loop executes them, and keeps the answers.
  */
 import { backendTraits } from '../../results/contracts/backends.ts'
 import { isLimitOfBackend, outcomeOfReason } from '../../results/contracts/outcome.ts'

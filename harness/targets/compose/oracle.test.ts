@@ -53,6 +53,8 @@ const compare = async (project: Project, { isValid }: { readonly isValid: boolea
     reject: false,
   })
   const refusal = stderr.replaceAll(/^time=.*\n/gm, '')
+  // docker compose fails on its own result if `!reset` removes the last of the hosts that a service has inherited.
+  if (isValid) fc.pre(!refusal.includes('extra_hosts must be a mapping'))
   if (isValid) expect(failed, refusal).toBe(false)
   if (failed) expect(read(shell), refusal).toBeInstanceOf(UsageError)
   else expect(read(shell)).toEqual(describeModel(stdout, shell))
