@@ -6,17 +6,27 @@ import type { SupportCheck } from '../backends/cluster.ts'
 import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
+import { machineOptions, readMachines } from './machine-options.ts'
 
 export const doctorCommand = defineCommand({
-  examples: [['doctor', 'before the first run']],
+  options: machineOptions,
+  examples: [
+    ['doctor', 'before the first run'],
+    ['doctor --hosts a,b,c', 'before the first run on your own machines'],
+  ],
   run: doctor,
 })
 
-async function doctor(args: Arguments, signal: AbortSignal): Promise<readonly Conclusion[]> {
+async function doctor(args: Arguments<typeof machineOptions>, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
   const support: SupportCheck[] = []
-  for (const backend of Object.values(backends))
-    support.push(...((await backend.examine?.({ progress: console.error, signal })) ?? []))
+  const machines = await readMachines(args)
+  for (const backend of Object.values(backends)) {
+    const checks = machines
+      ? backend.examineMachines?.(machines, signal)
+      : backend.examine?.({ progress: console.error, signal })
+    support.push(...((await checks) ?? []))
+  }
   if (args.json) printJson({ support })
   else {
     const width = Math.max(...support.map(({ name }) => name.length))

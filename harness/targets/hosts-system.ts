@@ -3,6 +3,7 @@
  * clients to them.
  */
 
+import type { TlsOptions } from '../../results/contracts/user-system.ts'
 import type { RunningHosts } from '../backends/backend.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
 import { UNKNOWN_VERSION } from '../backends/shared/versions.ts'
@@ -16,8 +17,9 @@ import type { System } from '../plugin/system.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { createCommandFaults, type FaultCommands } from './command-faults.ts'
 import { containerlessSystemFields } from './containerless.ts'
+import { readTlsSettings } from './tls-settings.ts'
 
-export interface HostsSystem extends ClientChoice, FaultCommands {
+export interface HostsSystem extends ClientChoice, FaultCommands, TlsOptions {
   /** The servers, each as `HOST`, `HOST:PORT` or `NAME=HOST:PORT`. */
   readonly hosts: readonly string[]
 }
@@ -27,7 +29,7 @@ export interface HostsSystem extends ClientChoice, FaultCommands {
  * @throws UsageError
  */
 export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
-  const { protocol, argument, describeSystem } = chooseClient(given, catalog)
+  const { protocol, client, argument, describeSystem } = chooseClient(given, catalog)
   const nodes = parseHosts(given.hosts, protocol.port)
   addPublicText(given.hosts.join(' '))
   const targetOf = (context: ClientContext): Target => ({
@@ -49,7 +51,7 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
       let reason: unknown
       // Check nodes sequentially, because the checks may create the same tables. Continue after a failure, because a
       // replica may be waiting for its primary's tables.
-      for (const node of nodes)
+      for (const node of cluster.nodes)
         await protocol.ready(targetOf({ cluster, node, options: {} }), signal).catch((error: unknown) => {
           if (error instanceof UsageError || error instanceof BrokenClient) throw error
           reason ??= new Error(`${node.name}: ${messageOf(error)}`)
@@ -57,9 +59,10 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
       if (reason !== undefined) throw reason
     },
   }
-  const faults = createCommandFaults(given)
+  const faults = createCommandFaults(given, nodes)
   const hosts: RunningHosts = {
     nodes,
+    tls: readTlsSettings(given, client),
     removeData: async (cluster, node) => protocol.removeData?.(targetOf({ cluster, node, options: {} })),
   }
   return {

@@ -65,10 +65,16 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
     runsProcesses: true,
     carriesTraffic: true,
   },
-  hosts: { label: 'tests of hosts', kinds: ['hosts'], isDeterministic: false, runsProcesses: true },
+  hosts: {
+    label: 'tests of hosts',
+    kinds: ['hosts'],
+    isDeterministic: false,
+    runsProcesses: true,
+    hasSlowFaults: true,
+  },
 }
 
-/** Whether a run tests servers that somebody else has started. All runs share them, and must take turns. */
+/** Whether a run tests a user's own machines. All runs share them, and must take turns. */
 export const testsHosts = ({ backend }: { readonly backend: BackendName }): boolean =>
   backendTraits[backend].kinds.every((kind) => kind === 'hosts')
 

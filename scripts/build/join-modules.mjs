@@ -35,9 +35,10 @@ const isBundled = (name) => BUNDLED.some((one) => name === one || name.startsWit
  * needs. More phases give more and smaller files.
  */
 const loadPhases = {
-  start: /^harness\/(cli\/command-line|base\/uncaught)$/,
+  start: /^harness\/(cli\/command-line|base\/(uncaught|compiler|thread-pool))$/,
   // Separate from `start`, because chalk must be loaded after the command line has chosen the colours.
   output: /^harness\/(base\/output-guard|cli\/overview)$/,
+  parser: /^harness\/cli\/parser$/,
   check: /^harness\/cli\/check$/,
   judge: /^harness\/judge\/worker$/,
   report: /^harness\/judge\/report$/,
@@ -157,6 +158,24 @@ const schism = {
   },
 }
 
+const STRING_WIDTH = 'schism:string-width'
+
+/**
+ * yargs measures its help for every command line, with two copies of string-width whose tables of Unicode take a
+ * quarter of a short command. Ours loads them only for a text that needs them.
+ */
+const lazyStringWidth = {
+  name: 'lazy-string-width',
+  resolveId: {
+    filter: { id: /^string-width$/ },
+    handler: (_, from) => (isInPackage(from) ? STRING_WIDTH : undefined),
+  },
+  load: {
+    filter: { id: /^schism:string-width$/ },
+    handler: () => `export { stringWidth as default } from ${JSON.stringify(join(dist, 'results/report/wrap.js'))}`,
+  },
+}
+
 const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
 
 /** Writes the licences of the packages in a bundle to a file. */
@@ -204,9 +223,10 @@ export const joinedModules = {
     from !== undefined &&
     !isResolved &&
     !name.startsWith('.') &&
+    from !== STRING_WIDTH &&
     (isInPackage(from) ? OPTIONAL.includes(name) : !isBundled(name)),
   preserveEntrySignatures: 'allow-extension',
-  plugins: [schism, requireDockerode, addLicences('joined/packages.LICENSE')],
+  plugins: [schism, lazyStringWidth, requireDockerode, addLicences('joined/packages.LICENSE')],
   output: {
     dir: 'dist/packed',
     chunkFileNames: 'joined/[name].js',

@@ -7,9 +7,9 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { assembleCommand, parseShim, shimSources } from '../../harness/backends/docker/clocks/testing/assemble.ts'
+import { assembleCommand, parseShim, shimSources } from '../../harness/backends/shared/agent/clocks/testing/assemble.ts'
 
-const folder = join(import.meta.dirname, '../../harness/backends/docker/clocks')
+const folder = join(import.meta.dirname, '../../harness/backends/shared/agent/clocks')
 
 const header = `/**
  * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts:

@@ -6,6 +6,7 @@
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
+import { buildProgramCommand } from '../shared/agent/programs.ts'
 import { describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { explainMissingAbility } from './advice.ts'
 import type { Agent } from './agent.ts'
@@ -13,7 +14,6 @@ import { type CgroupController, hasController } from './cgroups.ts'
 import { probeClockShiftSupport } from './clocks/probe.ts'
 import { locateDataMount, makeJail } from './disks/jail.ts'
 import { createFileSystem, mountOptions } from './disks/storage.ts'
-import { buildProgramCommand } from './programs.ts'
 
 interface ProbeContext {
   readonly agent: Agent
@@ -66,14 +66,14 @@ const trafficProbes = {
   corrupt: tryAnyScript(
     [netem, `${queue} && { ${isRealRoot} || exec "$@"; }`],
     'the kernel has no netem, and does not let this engine change packets in NFQUEUE',
-    buildProgramCommand('traffic/try-corrupt.pl', buildProgramCommand('traffic/queue.pl')),
+    buildProgramCommand('docker/traffic/try-corrupt.pl', buildProgramCommand('shared/agent/traffic/queue.pl')),
   ),
   hold: tryAnyScript([queue], 'the kernel has no NFQUEUE'),
   rate: tryAnyScript([rate], 'the kernel lacks htb, tbf, u32 or ifb'),
   reset: tryAnyScript(
     ['exec "$@"'],
     'the kernel cannot abort connections',
-    buildProgramCommand('traffic/try-reset.pl'),
+    buildProgramCommand('docker/traffic/try-reset.pl'),
   ),
 } satisfies Partial<Record<Ability, Probe>>
 
@@ -84,7 +84,7 @@ export const probePowerLossSupport = async (agent: Agent): Promise<true | string
   try {
     await makeJail(agent, jail)
     const device = await createFileSystem(agent, jail, '16M')
-    const output = await agent.runProgram('simulate a power failure', 'disks/power.pl', [
+    const output = await agent.runProgram('simulate a power failure', 'docker/disks/power.pl', [
       'lose',
       mountOptions,
       jail,

@@ -1,18 +1,7 @@
 /** Runs commands in containers, either with stdin kept open (for the agent and the tunnel) or to completion. */
 import { PassThrough } from 'node:stream'
+import type { Channel, ChannelEvents } from '../shared/agent/agent.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
-
-export interface Channel {
-  write(data: Buffer | string): void
-  close(): void
-}
-
-interface ChannelEvents {
-  onOutput(bytes: Buffer): void
-  onErrorOutput(text: string): void
-  /** Called once, when the command exits or the connection closes. */
-  onEnd(): void
-}
 
 /** Starts a command whose input stays open. */
 export const openChannel = async (

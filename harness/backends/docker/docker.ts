@@ -9,6 +9,7 @@ import { settleAll } from '../../base/promises.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { CleanOptions, ProbeRequest } from '../backend.ts'
 import { type ClusterRequest, type RunningCluster, toClusterNode } from '../cluster.ts'
+import { listIpAddresses } from '../shared/agent/traffic/places.ts'
 import { withSdkOutput } from '../shared/assertions/sdk-records.ts'
 import type { PreparedImage } from '../shared/engine/build.ts'
 import {
@@ -21,6 +22,7 @@ import {
 } from '../shared/engine/engine.ts'
 import { prepareImages, type RunImages } from '../shared/engine/images.ts'
 import { createRunLabels, labelKeys } from '../shared/engine/labels.ts'
+import { listSpareMembers } from '../shared/membership.ts'
 import { readVersions } from '../shared/versions.ts'
 import { requireAbilities } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
@@ -35,7 +37,6 @@ import { assembleRunningCluster } from './running-cluster.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import { checkEngineSupport } from './support.ts'
 import { copyImages, type OtherEngine, openOtherEngines, requireSwarm } from './swarm.ts'
-import { listIpAddresses } from './traffic/places.ts'
 import { isRoutable } from './tunnel/routable.ts'
 import { type OpenTunnel, RELAY_NAME, startTunnel } from './tunnel/tunnel.ts'
 
@@ -208,12 +209,10 @@ const markAsKept = (engine: Engine, runId: string) =>
   )
 
 /** Lists the run's nodes: the initial members, followed by a spare node if a fault may add one. */
-export const listMembersWithSpare = ({ system, nodes, needs = {} }: ClusterRequest): readonly Member[] => {
-  const own = system.members(nodes)
-  if (!Object.values(needs).flat().includes('spare')) return own
-  const more = system.members(nodes + 1)
-  return [...own, ...more.filter(({ name }) => own.every((member) => member.name !== name))]
-}
+export const listMembersWithSpare = (request: ClusterRequest): readonly Member[] => [
+  ...request.system.members(request.nodes),
+  ...listSpareMembers(request),
+]
 
 /** Starts the agent of one host, and checks that the host can inject the run's faults. Nodes start only after that. */
 const startCheckedAgent = async (

@@ -7,19 +7,11 @@ import type { Exit } from '../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { monotonicMs, wallTime } from '../../base/clock.ts'
 import type { ExitSubscription } from '../cluster.ts'
+import { describeExitCode, KILLED } from '../shared/agent/exit-codes.ts'
 import { quoteLoggedError } from '../shared/logged-error.ts'
 import { inspectNode } from './containers.ts'
 import { readOutput } from './logs.ts'
 import type { DockerNode } from './node.ts'
-
-/** If a signal kills a process, the engine reports this number plus the signal's number as the exit code. */
-const SIGNAL_EXIT_BASE = 128
-/** Linux signal names, starting at 1. `node:os` has the controller's numbers, which differ on macOS and Windows. */
-const SIGNALS = `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT
-  CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`
-  .split(/\s+/)
-  .map((name) => `SIG${name}`)
-const KILLED = SIGNAL_EXIT_BASE + 1 + SIGNALS.indexOf('SIGKILL')
 
 const RETRY_MS = 100
 
@@ -142,16 +134,11 @@ const describeExit = async (execution: Execution, exitCode: number): Promise<Exi
   // The log only adds an explanation. Report the exit even if the log cannot be read.
   const reading = readOutput(node, startedAt).catch(() => [])
   const [{ State }, output] = await Promise.all([inspectNode(node), reading])
-  const signal = SIGNALS[exitCode - SIGNAL_EXIT_BASE - 1]
-  // Assume that SIGKILL and SIGTERM came from outside, because a server does not send them to itself.
-  const isKilled = signal === 'SIGKILL' || signal === 'SIGTERM'
-  const killer = State.OOMKilled ? 'lack-of-memory' : 'outsider'
   return {
     kind: 'exit',
     node: node.name,
-    exitCode,
-    ...omitUndefined({ signal, isSupervised: node.isSupervised }),
-    ...(isKilled ? { killedBy: killer } : {}),
+    ...describeExitCode(exitCode, State.OOMKilled ? 'lack-of-memory' : 'outsider'),
+    ...omitUndefined({ isSupervised: node.isSupervised }),
     ...quoteLoggedError(output),
     // Measured last, because the checker subtracts it from the time at which the exit is recorded.
     upMs: Math.round(monotonicMs() - startedMs),

@@ -6,11 +6,16 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { locateLog } from '../../../results/store.ts'
+import { monotonicMs, wallTime } from '../../base/clock.ts'
 import { settleAll } from '../../base/promises.ts'
+import { findNode } from '../cluster.ts'
+import type { LogAccess } from '../node-files.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import { joinFrames, splitFrames } from '../shared/engine/frames.ts'
 import { SEARCHED_LINES } from '../shared/logged-error.ts'
+import { readTarFiles } from '../shared/tar-files.ts'
 import { toEngineTime } from './engine-time.ts'
+import { LogDrain } from './log-drain.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
 
@@ -26,6 +31,53 @@ export const saveLogs = async (nodes: readonly DockerNode[], folder: string, sin
   )
 }
 
+/** How often the logs are read during a run, and how long the engine may take to store a line; ms. */
+const DRAIN_MS = 10_000
+const STORE_MS = 2000
+
+const watchOutput = (
+  nodes: readonly DockerNode[],
+  since: Date | undefined,
+  write: (node: string, text: string, atMs?: number) => void,
+): (() => Promise<void>) => {
+  const drains = nodes.map((node) => {
+    write(node.name, '')
+    let offsetMs = 0
+    const stream = (sinceMs: number) => streamLog(node, since, sinceMs)
+    const drain = new LogDrain(node.name, stream, (text, engineMs) =>
+      write(node.name, text, engineMs && engineMs + offsetMs),
+    )
+    return (isLast: boolean) =>
+      callEngine(`read the log of ${node.name}`, async () => {
+        // Both clocks are read at once, because the conversion may have to ask the engine.
+        const uptimeMs = monotonicMs()
+        const engineMs = (await toEngineTime(node.engine, wallTime())).getTime()
+        offsetMs = uptimeMs - engineMs
+        await (isLast ? drain.finish() : drain.readUntil(Math.floor((engineMs - STORE_MS) / 1000) * 1000))
+      })
+  })
+  let reading: Promise<unknown> | undefined
+  // After a failure, the next attempt gets the same lines.
+  const readAll = () => Promise.allSettled(drains.map((read) => read(false))).then(() => (reading = undefined))
+  const timer = setInterval(() => (reading ??= readAll()), DRAIN_MS).unref()
+  return async () => {
+    clearInterval(timer)
+    await reading
+    await settleAll(drains.map((read) => read(true)))
+  }
+}
+
+/** @param since returns the time before which lines belong to an earlier run */
+export const createLogAccess = (nodes: readonly DockerNode[], since: () => Date | undefined): LogAccess => ({
+  watchOutput: (write) => watchOutput(nodes, since(), write),
+  // The engine resolves the path inside the container, and follows no link below it.
+  async *readFiles(name, path) {
+    const { engine, container } = findNode(nodes, name)
+    const archive = await callEngine(`copy ${path}`, () => engine.getContainer(container).getArchive({ path }), [404])
+    if (archive !== undefined) yield* readTarFiles(archive as AsyncIterable<Buffer>, path)
+  },
+})
+
 /** dockerode streams a log only with `follow`. Otherwise it parses a log without frames if that happens to be JSON. */
 const requestLog = ({ modem }: Engine, container: string, options: object) =>
   promisify(modem.dial.bind(modem))({
@@ -36,8 +88,8 @@ const requestLog = ({ modem }: Engine, container: string, options: object) =>
     statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
   }) as Promise<AsyncIterable<Buffer>>
 
-async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGenerator<Buffer> {
-  const from = await toSeconds(node, since ?? new Date(0))
+async function* streamLog(node: DockerNode, since: Date | undefined, engineMs = 0): AsyncGenerator<Buffer> {
+  const from = Math.max(await toSeconds(node, since ?? new Date(0)), engineMs / 1000)
   const query = { stdout: true, stderr: true, timestamps: true, since: from }
   for (const container of [...node.earlier, node.container]) {
     const decode = createLogDecoder(node)

@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { createVdsoAccess, type MappedProcess, type VdsoAccess, type VdsoWrite } from '../shared/agent/memory.ts'
 import { readAgentProgram } from './agent.ts'
-import { createVdsoAccess, type MappedProcess, type VdsoAccess, type VdsoWrite } from './memory.ts'
 
 const started: ChildProcess[] = []
 const start = (command: string, ...argv: readonly string[]): ChildProcess => {

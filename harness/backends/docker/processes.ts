@@ -10,6 +10,7 @@ import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/processes.ts'
 import { findNode } from '../cluster.ts'
+import { SignalFreezer } from '../shared/agent/signal-freezer.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import { joinFrames } from '../shared/engine/frames.ts'
 import { chooseGraceMs, sumDeclaredGraceMs } from '../shared/lifecycle.ts'
@@ -20,7 +21,6 @@ import type { ExitWatcher } from './exits.ts'
 import { restoreLimits } from './limits.ts'
 import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
-import { SignalFreezer } from './signal-freezer.ts'
 
 /**
  * Runs `find` on everything in the data folder of a node that does not run, except a file system's lost+found. A helper

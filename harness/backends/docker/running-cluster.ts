@@ -6,6 +6,10 @@ import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
+import { joinClocks, joinDisks, joinProcesses, joinResources } from '../shared/agent/join-hosts.ts'
+import { explainRefusedConnection, listListeners } from '../shared/agent/listeners.ts'
+import { createNodeNetwork } from '../shared/agent/network.ts'
+import { createNodeTraffic } from '../shared/agent/traffic/traffic.ts'
 import { findSdkFile } from '../shared/assertions/sdk-records.ts'
 import type { Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
@@ -23,17 +27,13 @@ import { createNodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
 import { ExitWatcher } from './exits.ts'
 import { createNodeLogs } from './follow.ts'
-import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
-import { explainRefusedConnection, listListeners } from './listeners.ts'
-import { readOutput, saveLogs } from './logs.ts'
-import { createNodeNetwork } from './network.ts'
+import { createLogAccess, readOutput, saveLogs } from './logs.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
 import { isPodman } from './podman.ts'
 import { createNodeProcesses } from './processes.ts'
 import { awaitReady, restartContainer } from './ready.ts'
 import { createNodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
-import { createNodeTraffic } from './traffic/traffic.ts'
 import { closeForwardsOnStop } from './tunnel/processes.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 import { createNodeVersions } from './versions.ts'
@@ -128,7 +128,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
     resources: joinResources(onHosts(hosts, nodes, createNodeResources)),
     logs: createNodeLogs(nodes),
     messages: createTcpMessages(peers),
-    ...createMembership(parts, own, processes, outside, joined),
+    ...createMembership(parts, own, processes, outside, joined, () => running),
     ...(system.upgrades && { versions: createNodeVersions(system.upgrades, parts, () => running) }),
     uptimeMs: monotonicMs,
     sleep: (ms, signal) => sleep(realClock(), milliseconds(ms), signal),
@@ -143,7 +143,8 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
       await synced
     },
     ...createOutputReaders(nodes, helpers, exits, supervision),
-    readLoad: async () => Math.max(...(await Promise.all(hosts.map(readLoad)))),
+    readLoad: async () => Math.max(...(await Promise.all(hosts.map(({ agent }) => agent.readLoad())))),
+    ...createLogAccess(containers, () => begun),
     saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
     ...(canReset(request)
       ? {
@@ -267,12 +268,6 @@ const createOutputReaders = (
   },
 })
 
-/** Returns the load average per core of the agent's host. /proc shows the whole machine, even inside a container. */
-const readLoad = async ({ agent }: { readonly agent: Agent }): Promise<number> => {
-  const text = await agent.run(['cat', '/proc/loadavg', '/proc/stat'])
-  return Number.parseFloat(text) / (text.match(/^cpu\d/gm)?.length ?? 1)
-}
-
 const readArgv = async (node: DockerNode): Promise<readonly string[]> => {
   const { Path, Args } = await inspectNode(node)
   return [Path, ...Args]
@@ -304,6 +299,7 @@ const createMembership = (
   processes: Processes,
   outside: Set<string>,
   joined: Set<string>,
+  cluster: () => Cluster,
 ): Pick<Cluster, 'membership'> => {
   const protocol = request.system.membership
   if (protocol === undefined) return {}
@@ -319,6 +315,7 @@ const createMembership = (
         return writeFiles(findNode(nodes, name), files)
       },
       messages: createTcpMessages(peers),
+      cluster,
       clock: realClock(),
     }),
   }

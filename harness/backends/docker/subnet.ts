@@ -3,10 +3,12 @@
  * benchmarks and so is in no real network. Runs choose independently: if the engine refuses an overlap, another subnet
  * is tried.
  */
+
 import { randomInt } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
 import { parseCidr, rangesOverlap } from '../../base/addresses.ts'
 import { EnvironmentError } from '../../base/errors.ts'
+import type { Addresses } from '../shared/agent/addresses.ts'
 import { describeEngineError, type Engine } from '../shared/engine/engine.ts'
 import type { Labels } from '../shared/engine/labels.ts'
 
@@ -27,10 +29,7 @@ export interface Subnet {
   addresses(member: number): Addresses
 }
 
-export interface Addresses {
-  readonly ipv4: string
-  readonly ipv6: string | undefined
-}
+export type { Addresses }
 
 /** Creates the network of a run. @throws EnvironmentError when every subnet is taken */
 export const createSubnet = async (

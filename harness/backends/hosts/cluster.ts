@@ -9,12 +9,18 @@ import type { ClusterRequest, RunningCluster } from '../cluster.ts'
 const FIRST_ANSWER_MS = 10_000
 const POLL_MS = 200
 
-export const connectToHosts = (
+export const nameRunData = (runId: string): string =>
+  `schism_${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`
+
+export const connectToHosts = async (
   { system, runId, progress }: ClusterRequest,
-  { nodes, removeData }: RunningHosts,
-): RunningCluster => {
+  { nodes: servers, removeData, tls: settings }: RunningHosts,
+): Promise<RunningCluster> => {
+  const tls =
+    settings && (await new (await import('./tls.ts')).TlsGates(settings).open(servers.map((one) => one.endpoint(0))))
+  const nodes = tls ? servers.map((one) => ({ ...one, endpoint: () => tls.find(one.endpoint(0)) })) : servers
   const clock = realClock()
-  const namespace = `schism_${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`
+  const namespace = nameRunData(runId)
   progress(`the data of this run has the name ${namespace}`)
   let wasReady = false
   const cluster: RunningCluster = {
@@ -28,7 +34,7 @@ export const connectToHosts = (
       const deadline = cluster.uptimeMs() + (wasReady ? deadlineMs : FIRST_ANSWER_MS)
       for (; !signal.aborted; await cluster.sleep(POLL_MS, signal))
         try {
-          await system.ready(cluster, signal)
+          await (tls ? tls.explain(() => system.ready(cluster, signal)) : system.ready(cluster, signal))
           wasReady = true
           return
         } catch (error) {
@@ -44,6 +50,7 @@ export const connectToHosts = (
         await removeData(cluster, node).catch((error: unknown) => {
           if (wasReady) progress(`${node.name}: cannot remove ${namespace}: ${messageOf(error)}`)
         })
+      tls?.close()
     },
   }
   return cluster

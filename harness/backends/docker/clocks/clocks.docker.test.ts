@@ -5,11 +5,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { monotonicMs, wallTime } from '../../../base/clock.ts'
 import { random } from '../../../base/random.ts'
 import type { RunningCluster } from '../../cluster.ts'
+import {
+  type ClockShift,
+  encodeHeader,
+  HEADER_BYTES,
+  noShift,
+  noShifts,
+  shiftTime,
+} from '../../shared/agent/clocks/header.ts'
+import { arm64, type Shim, x64 } from '../../shared/agent/clocks/shims.ts'
+import { assembleCommand, parseShim, shimSources } from '../../shared/agent/clocks/testing/assemble.ts'
 import { dockerCluster } from '../docker.ts'
 import { logDuration, toyRequest, toySystem } from '../testing/toy-cluster.ts'
-import { type ClockShift, encodeHeader, HEADER_BYTES, noShift, noShifts, shiftTime } from './header.ts'
-import { arm64, type Shim, x64 } from './shims.ts'
-import { assembleCommand, parseShim, shimSources } from './testing/assemble.ts'
 
 const text = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8')
 
@@ -43,7 +50,7 @@ const request = toyRequest({
         ...Object.fromEntries(
           ['asm/x86-64.s', 'asm/arm64.s', 'testing/drive-x64.s', 'testing/drive-arm64.s'].map((path) => [
             `/src/${path.split('/')[1]}`,
-            text(path),
+            text(`../../shared/agent/clocks/${path}`),
           ]),
         ),
       },

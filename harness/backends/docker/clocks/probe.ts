@@ -1,9 +1,9 @@
 /** Tests whether clocks can be shifted on this engine: sets a process in the agent an hour ahead, and back again. */
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
+import { computeVdsoPatch } from '../../shared/agent/clocks/image.ts'
+import { PatchInstaller } from '../../shared/agent/clocks/installer.ts'
+import { type NodeSkews, noSkews, replaceSkew } from '../../shared/agent/clocks/skews.ts'
 import type { Agent } from '../agent.ts'
-import { computeVdsoPatch } from './image.ts'
-import { PatchInstaller } from './installer.ts'
-import { type NodeSkews, noSkews, replaceSkew } from './skews.ts'
 
 const NAME = 'schism-clock'
 const HOUR_MS = 3_600_000

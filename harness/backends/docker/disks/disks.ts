@@ -21,7 +21,8 @@ export const createNodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Dis
     agent,
     nodes.map(({ name }) => name),
   ),
-  probe: (node) => runJailedProgram(agent, node, `write to the disk of ${node}`, 'disks/probe.pl', [WRITE_TIMEOUT_S]),
+  probe: (node) =>
+    runJailedProgram(agent, node, `write to the disk of ${node}`, 'docker/disks/probe.pl', [WRITE_TIMEOUT_S]),
   ...createFileSystemFaults(agent, nodes),
   ...createThrottling(agent, nodes),
 })
@@ -38,13 +39,13 @@ const createFileSystemFaults = (agent: Agent, nodes: readonly DockerNode[]): Fai
   const runPowerScript = (what: string, verb: string, names: readonly string[]): Promise<string> => {
     const pairs = names.flatMap((name) => [locateJail(name), deviceOf(name)])
     const task = `${what} ${names.join(', ')}`
-    return agent.runProgram(task, 'disks/power.pl', [verb, mountOptions, ...pairs])
+    return agent.runProgram(task, 'docker/disks/power.pl', [verb, mountOptions, ...pairs])
   }
   const setSpace = async (verb: 'fill' | 'empty', names: readonly string[]): Promise<void> => {
     await Promise.all(
       names.map((name) => {
         deviceOf(name)
-        return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'disks/space.sh', [verb])
+        return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'docker/disks/space.sh', [verb])
       }),
     )
   }
@@ -80,7 +81,7 @@ type Rates = Pick<Disks, 'throttle' | 'unthrottle' | 'writeRate'>
 
 const createThrottling = (agent: Agent, nodes: readonly DockerNode[]): Rates => {
   const run = (verb: 'limit' | 'measure', { name }: DockerNode, pid: number, bytes: number) =>
-    agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [verb, locateJail(name), pid, bytes])
+    agent.runProgram(`${verb} the disk of ${name}`, 'docker/disks/rate.sh', [verb, locateJail(name), pid, bytes])
   const limit = async (node: DockerNode, bytesPerSecond: number): Promise<void> => {
     const pid = await readNodePid(node)
     // A stopped node has no cgroup, and therefore no limit.

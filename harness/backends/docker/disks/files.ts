@@ -26,13 +26,13 @@ export const createDataFileAccess = (agent: Agent, nodes: readonly string[]): Fi
     ...rest: readonly (string | number)[]
   ): Promise<readonly string[]> => {
     const task = `${verb} files of ${node}`
-    const output = await runJailedProgram(agent, node, task, 'disks/files.pl', [verb, ...rest])
+    const output = await runJailedProgram(agent, node, task, 'docker/disks/files.pl', [verb, ...rest])
     return output.split('\n').slice(0, -1)
   }
   const buffers = async (...request: Parameters<typeof lines>): Promise<readonly Buffer[]> =>
     (await lines(...request)).map((hex) => Buffer.from(hex, 'hex'))
   const copy = (verb: 'save' | 'restore' | 'compare', node: string) =>
-    runJailedProgram(agent, node, `${verb} the files of ${node}`, 'disks/copy.sh', [verb])
+    runJailedProgram(agent, node, `${verb} the files of ${node}`, 'docker/disks/copy.sh', [verb])
   return {
     list: async (node, glob) => {
       const argv = ['find', '/data', ...findArguments]

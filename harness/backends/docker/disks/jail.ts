@@ -2,8 +2,9 @@
  * Runs programs in a node's jail: a chroot in the agent's container from which only that node's data is reachable.
  * Every program that opens a node's files must run there; `make-jail.sh` explains why.
  */
+
+import { buildProgramCommand } from '../../shared/agent/programs.ts'
 import type { Agent } from '../agent.ts'
-import { buildProgramCommand } from '../programs.ts'
 
 /** The folder of a node's jail in the agent's container. */
 export const locateJail = (node: string): string => `/disks/${node}`
@@ -12,7 +13,7 @@ export const locateJail = (node: string): string => `/disks/${node}`
 export const locateDataMount = (jail: string): string => `${jail}/data`
 
 export const makeJail = (agent: Agent, jail: string): Promise<string> =>
-  agent.runProgram(`make the jail ${jail}`, 'disks/make-jail.sh', [jail])
+  agent.runProgram(`make the jail ${jail}`, 'docker/disks/make-jail.sh', [jail])
 
 /**
  * Runs a command in a node's jail, where its data is `/data`, and returns its output.

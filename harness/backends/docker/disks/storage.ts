@@ -97,5 +97,5 @@ export const syncVolumes = async (
 export const createFileSystem = async (agent: Agent, jail: string, size: string): Promise<string> => {
   const args = [jail, size, mountOptions]
   const task = `make a file system in ${jail}`
-  return (await agent.runProgram(task, 'disks/make-volume.sh', args)).trim()
+  return (await agent.runProgram(task, 'docker/disks/make-volume.sh', args)).trim()
 }

@@ -4,12 +4,12 @@ import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Echo, Link, Shaping } from '../../../plugin/capabilities/traffic.ts'
 import type { RunningCluster } from '../../cluster.ts'
+import { findEgressPoint, type Topology } from '../../shared/agent/traffic/places.ts'
+import { type LinkShape, renderShapeScript } from '../../shared/agent/traffic/shaper.ts'
 import { openEngine } from '../../shared/engine/engine.ts'
 import { runCommand } from '../channel.ts'
 import { dockerCluster } from '../docker.ts'
 import { canPing, listLeftovers, logDuration, toyRequest } from '../testing/toy-cluster.ts'
-import { findEgressPoint, type Topology } from './places.ts'
-import { type LinkShape, renderShapeScript } from './shaper.ts'
 
 /** Fake nodes, used only to generate scripts. */
 const ends: Topology = {

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import { UsageError } from '../../../base/errors.ts'
 import { succeeds } from '../../../base/promises.ts'
+import { buildProgramCommand } from '../../shared/agent/programs.ts'
+import type { NetworkMember } from '../../shared/agent/traffic/places.ts'
 import type { Agent } from '../agent.ts'
-import { buildProgramCommand } from '../programs.ts'
-import type { NetworkMember } from '../traffic/places.ts'
 
 /** How long to wait for each successive probe to arrive, in ms. */
 const WAITS_MS = [20, 80, 400]
@@ -28,7 +28,7 @@ export const isRoutable = async (
     const arrival = new Promise<true>((resolve) => {
       socket.on('message', (_, { address }) => address === addresses.ipv4 && resolve(true))
     })
-    const send = buildProgramCommand('traffic/send-probes.pl', [socket.address().port, bridge])
+    const send = buildProgramCommand('shared/agent/traffic/send-probes.pl', [socket.address().port, bridge])
     for (const ms of WAITS_MS) {
       await agent.runIn(pid, send)
       if (await Promise.race([arrival, wait(ms, false)])) return true

@@ -12,10 +12,11 @@ import { EnvironmentError } from '../../../base/errors.ts'
 import type { Tunnel } from '../../../plugin/cluster.ts'
 import type { Endpoint } from '../../../plugin/members.ts'
 import type { TunnelRoute } from '../../cluster.ts'
+import type { Channel } from '../../shared/agent/agent.ts'
+import { buildProgramCommand } from '../../shared/agent/programs.ts'
 import { callEngine, type Engine } from '../../shared/engine/engine.ts'
 import type { Labels } from '../../shared/engine/labels.ts'
-import { type Channel, openChannel } from '../channel.ts'
-import { buildProgramCommand } from '../programs.ts'
+import { openChannel } from '../channel.ts'
 import type { Addresses } from '../subnet.ts'
 import { PortForward } from './forward.ts'
 import { LOOPBACK } from './loopback.ts'
@@ -68,7 +69,7 @@ export const startTunnel = async (engine: Engine, request: TunnelRequest) => {
   return { tunnel, addresses }
 }
 
-export const relayCommand = () => buildProgramCommand('tunnel/relay.pl', [WINDOW_BYTES])
+export const relayCommand = () => buildProgramCommand('docker/tunnel/relay.pl', [WINDOW_BYTES])
 
 export class OpenTunnel implements Tunnel {
   private readonly multiplexer = new Multiplexer((bytes) => this.channel?.write(bytes))

@@ -30,7 +30,7 @@ export class SshStream extends Duplex {
   private readonly child: ChildProcessWithoutNullStreams
   private errorOutput = ''
 
-  constructor({ destination, command }: SshEndpoint) {
+  constructor({ destination, command }: Pick<SshEndpoint, 'destination' | 'command'>) {
     super({ allowHalfOpen: false })
     const options = OPTIONS.flatMap((option) => ['-o', option])
     // Start ssh in its own process group, so that it survives Ctrl-C: the run still needs the engine to heal and clean
