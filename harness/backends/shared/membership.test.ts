@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { keepsMajority } from '../../../nemesis/cluster/membership/membership.ts'
 import { realClock } from '../../base/clock.ts'
 import type { MemberList } from '../../plugin/capabilities/membership.ts'
+import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import type { MembershipProtocol } from '../../plugin/system.ts'
 import { clusterMembership, restrictToMembers } from './membership.ts'
@@ -35,6 +36,10 @@ class Toy {
       },
       wipe: async (names: readonly string[]) => {
         for (const name of names) this.empty.add(name)
+      },
+      terminate: async (names: readonly string[]) => {
+        for (const name of names) this.down.add(name)
+        return []
       },
       start: async (names: readonly string[]) => {
         for (const name of names) this.start(name)
@@ -71,6 +76,7 @@ class Toy {
       name: () => 'nobody',
       open: () => Promise.reject(new Error('this system has a protocol of its own')),
     },
+    cluster: () => ({}) as Cluster,
     clock: realClock(),
     deadlineMs: 1000,
   })
@@ -96,6 +102,16 @@ class Toy {
 }
 
 describe('removing a member', () => {
+  it('waits for a member that is starting again, if its majority needs that one', async () => {
+    const toy = new Toy()
+    toy.down.add('n1')
+    await toy.membership.remove('n2', (members) => {
+      toy.down.delete('n1')
+      if (!keepsMajority(members, 3, { without: 'n2' })) throw new Error('no majority')
+    })
+    expect([...toy.members]).toEqual(['n1', 'n3'])
+  })
+
   it('is requested from another node, then kills and wipes the removed node', async () => {
     const toy = new Toy()
     await toy.membership.remove('n1')
@@ -123,7 +139,9 @@ describe('removing a member', () => {
   it('fails with the last error if it never takes effect', async () => {
     const toy = new Toy()
     toy.fates = Array.from({ length: 100 }, () => 'lost' as const)
-    await expect(toy.membership.remove('n1')).rejects.toThrow('the removal of n1 is undecided: no answer in time')
+    await expect(toy.membership.remove('n1')).rejects.toThrow(
+      'cannot remove n1: after 1 s, the members are n1, n2, n3; membership.remove has failed: no answer in time',
+    )
     expect(toy.down).not.toContain('n1')
   })
 })

@@ -24,7 +24,7 @@ export default defineNodeFault({
   harm: 'may-end-any-node',
   effects: { isForced: ({ force }) => force },
   acts: 'node',
-  evidence: 'every node that answers lists the node under a new member ID',
+  evidence: 'every node that answers lists the node under a new member ID if the system has IDs',
   plan: planRemoval,
   /** @returns the member IDs that the nodes had before */
   async inject(cluster, targets, { force }) {
@@ -41,8 +41,10 @@ export default defineNodeFault({
     const agree = lists.filter((list) =>
       targets.every((name, index) => list.members.includes(name) && list.identities[name] !== before[index]),
     )
-    const changes = targets.map(
-      (name, index) => `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[index]}`,
+    const changes = targets.map((name, index) =>
+      before[index] === ''
+        ? `${name} has left and joined`
+        : `${name} has the ID ${identities[name] ?? 'unknown'}, before ${before[index]}`,
     )
     return {
       held: agree.length === lists.length,

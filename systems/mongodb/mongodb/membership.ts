@@ -68,6 +68,4 @@ export const membership: MembershipProtocol = {
       )
       throw new Error(`${node.name} was the primary, and has only stepped down`)
     }),
-  // A new member gets the configuration from the heartbeats of the others.
-  joining: async () => ({}),
 }

@@ -10,8 +10,7 @@
 
 import type { NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER } from '../../shared/nodes.ts'
-import { buildInitDataScript, buildServerFlags, DATABASE, OWN_FOLDER, setupSql, USER } from '../mariadb/nodes.ts'
-import { createJoinersTable } from './membership.ts'
+import { buildInitDataScript, buildServerFlags, OWN_FOLDER, setupSql } from '../mariadb/nodes.ts'
 import type { GaleraOptions } from './options.ts'
 
 const START = '/etc/schism/start.sh'
@@ -23,7 +22,6 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
   argv: [
     'bash',
     START,
-    node.name,
     node.address,
     peers.map(({ address }) => address).join(' '),
     ...buildServerFlags(options),
@@ -40,17 +38,16 @@ export const spec = (node: Peer, peers: readonly Peer[], options: GaleraOptions)
     '--wsrep-sst-method=rsync',
     `--wsrep-sync-wait=${options['sync-wait']}`,
   ],
-  files: { [START]: start, [TABLES]: `${setupSql}${createJoinersTable};\n` },
+  files: { [START]: start, [TABLES]: setupSql },
   dataFolder: DATA_FOLDER,
   // A node exits if it cannot join the others, and relies on systemd to restart it.
   isSupervised: true,
 })
 
-const start = String.raw`set -e
-name=$1
-own=$2
-peers=$3
-shift 3
+const start = `set -e
+own=$1
+peers=$2
+shift 2
 data=${OWN_FOLDER}
 state=/run/schism-state
 # Galera saves the identity of the node and the members of its last primary component here.
@@ -114,9 +111,6 @@ ${buildInitDataScript(TABLES)}
 fi
 install -d -o mysql -g mysql $data
 echo "up $told" > $state
-# Deletes the name of this node from the table of joining nodes (membership.ts).
-(until mariadb --host=127.0.0.1 --user=${USER} --connect-timeout=1 --execute \
-  "DELETE FROM joiners WHERE name = '$name'" ${DATABASE} > /dev/null 2>&1; do sleep 0.5; done) &
 echo "schism: $own starts at $told $begin"
 exec mariadbd --user=mysql "$@" --wsrep-start-position=$told $begin
 `
