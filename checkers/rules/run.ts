@@ -40,6 +40,17 @@ export const runRules = defineRules(
       source: 'the tested system',
       situation: unseen('an assertion that a node evaluated'),
     },
+    log: {
+      says: 'no log reports a bug',
+      broken: withSummary('logged a bug'),
+      source: 'the tested system',
+      // Only a run with patterns of the user records how many lines were read.
+      situation: {
+        text: 'a line in a log',
+        count: (_, { lines }) => (lines === undefined ? undefined : Number(lines)),
+      },
+      anomalies: ['sanitizer-report', 'data-race', 'logged-assertion', 'log-pattern'],
+    },
     'no-progress': {
       says: 'the system serves its clients once all faults are healed',
       broken: ({ type, node }) =>

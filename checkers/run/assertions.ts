@@ -73,14 +73,15 @@ const isDuringProbe = (history: History, at: number): boolean => {
   return at > after && findObservations(history, 'probe').some((probe) => at <= probe.time)
 }
 
-const isExcusedBy = ({ harm, targets, requestedAt }: Episode, failure: Failure): boolean => {
-  const { node, time, message, details = '', isFromSdk } = failure
+/** Whether an earlier fault of the node's disk or resources explains a failure with this text. */
+export const explainsFailure = ({ harm, targets }: Episode, node: string, text: string): boolean => {
   // An injection that failed halfway records no targets, so assume that it may have hit any node.
-  const isHit = requestedAt <= time && (targets.length === 0 || targets.includes(node))
-  if (isFromSdk !== true || !isHit) return false
-  if (harm === 'damages-data') return true
-  return (harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(`${message} ${details}`)
+  if (targets.length > 0 && !targets.includes(node)) return false
+  return harm === 'damages-data' || ((harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(text))
 }
+
+const isExcusedBy = (episode: Episode, { node, time, message, details = '', isFromSdk }: Failure): boolean =>
+  isFromSdk === true && episode.requestedAt <= time && explainsFailure(episode, node, `${message} ${details}`)
 
 /** Describes the first failure of an assertion and only counts the others, because they are often its consequences. */
 const toAnomaly = (failures: readonly Failure[]): Anomaly => {

@@ -110,7 +110,7 @@ export const findExitExcuse = (
       why: `a server may refuse a file that the fault ${formatEpisodeName(tearing)} has torn`,
     }
   const isSupervised = exit.isSupervised === true
-  const exposures = episodes.filter((episode) => wasExposedTo(exit, episode))
+  const exposures = episodes.filter((episode) => !episode.effects.isCommand && wasExposedTo(exit, episode))
   // Exit code 0 shows that the process has handled any exception in its log.
   if (isSupervised && (exit.exitCode === 0 || (isOrderly(exit) && exposures.length > 0)))
     return { name: 'supervised-exit', why: 'the node expects a supervisor to restart it' }

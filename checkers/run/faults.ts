@@ -15,14 +15,21 @@ export interface PlannedFaults {
 }
 
 export const createFaultEffectChecker =
-  ({ planned, isLenient, mustBeNoticed }: PlannedFaults): Checker =>
+  ({ planned: plannedEpisodes, isLenient, mustBeNoticed }: PlannedFaults): Checker =>
   (history) => {
-    const episodes = readEpisodes(history)
+    const all = readEpisodes(history)
+    const commands = all.filter(({ effects }) => effects.isCommand)
+    const episodes = all.filter(({ effects }) => !effects.isCommand)
+    const planned = plannedEpisodes - commands.length
     const held = episodes.filter(tookEffect)
     const unfired = findUnnoticed(held, readUnnoticedEpisodes(history, 'unfired'))
     const unnoticed = mustBeNoticed ? findUnnoticed(held, readUnnoticedEpisodes(history)) : unfired
     const effective = held.length - unnoticed.length
     const stats = { planned, effective }
+    const untested = findUntestedCommand(commands)
+    // A hunt counts a command only in the runs that have accepted it.
+    if (untested !== undefined && (!isLenient || (planned === 0 && !commands.some(tookEffect))))
+      return { valid: 'unknown', code: 'fault-without-effect', reason: untested, stats }
     if (effective >= planned) return { valid: true, stats }
     const count = `${effective} of ${pluralize(planned, 'planned fault')} took effect`
     if (isLenient && effective > 0)
@@ -39,6 +46,13 @@ export const createFaultEffectChecker =
 const findUnnoticed = (episodes: readonly Episode[], warnings: ReadonlyMap<number, string>): readonly string[] => {
   const noticed = new Set(episodes.filter(({ episode }) => !warnings.has(episode)).map(({ fault }) => fault))
   return episodes.flatMap(({ fault, episode }) => (noticed.has(fault) ? [] : [String(warnings.get(episode))]))
+}
+
+/** A system may refuse a command, but one that it has never accepted has not been tested. */
+const findUntestedCommand = (commands: readonly Episode[]): string | undefined => {
+  const accepted = new Set(commands.filter(tookEffect).map(({ fault }) => fault))
+  const refused = commands.find(({ fault }) => !accepted.has(fault))
+  return refused && `${refused.fault} never succeeded: ${refused.evidence?.summary ?? 'the run ended first'}`
 }
 
 const tookEffect = ({ installedAt, evidence }: Episode): boolean =>

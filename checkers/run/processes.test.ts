@@ -163,6 +163,11 @@ testExcuse(
   'a segfault at a restart',
   () => judge(partition, exit(15, { ...supervised, ...segfault, upMs: 9 })).valid,
 )
+test("an operator's command excuses no exit, although a fault in its place would", () => {
+  const command = episode(10, 20, { effects: { isCommand: true } })
+  for (const fields of [supervised, { upMs: 9 }])
+    expect([partition, command].map((one) => judge(one, exit(15, fields)).valid)).toEqual([true, false])
+})
 testExcuse('failed-scheduled-job', 'a job that always fails', () => judge(failedJob, partition).valid)
 
 test.each<[Partial<Exit>, object]>([

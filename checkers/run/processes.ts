@@ -11,13 +11,7 @@ import { mergeExcuses } from '../core/excuses.ts'
 import type { History } from '../core/history/history.ts'
 import { withRules } from '../core/rule.ts'
 import { runRules } from '../rules/run.ts'
-import {
-  type Episode,
-  findObservations,
-  formatEpisodeName,
-  readEpisodes,
-  type TimedObservation,
-} from '../shared/fault-events.ts'
+import { type Episode, findObservations, formatEpisodeName, readEpisodes } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 import {
   type CrashOptions,
@@ -28,9 +22,8 @@ import {
   listClusterFaults,
   toStopCause,
 } from './exit-excuses.ts'
+import { describeBug, type Exit, findFatalReport, isQuotedBy, type Report } from './last-words.ts'
 import { findTornWriteFault } from './tolerance.ts'
-
-type Exit = TimedObservation<'exit'>
 
 /** Perl ends its errors with their place. */
 const NAMES_FAILURE = /error|exception|fatal|fail| at \S+ line \d+/i
@@ -45,7 +38,8 @@ export const createCrashChecker = (options: CrashOptions): Checker =>
       excuse ? { name: excuse.name, count: 1, detail: `${describeExit(exit)}; ${excuse.why}` } : [],
     )
     const unexplained = explained.flatMap(({ exit, excuse }) => (excuse === undefined ? [exit] : []))
-    const verdict = unexplained.length > 0 ? judgeExits(unexplained, episodes) : judgeScheduledJobs(history, episodes)
+    const verdict =
+      unexplained.length > 0 ? judgeExits(unexplained, episodes, history) : judgeScheduledJobs(history, episodes)
     return { ...verdict, stats: { exits: exits.length }, excuses: mergeExcuses([...used, ...(verdict.excuses ?? [])]) }
   })
 
@@ -71,12 +65,18 @@ const judgeScheduledJobs = (history: History, episodes: readonly Episode[]): Ver
   return { valid: 'unknown', code: 'unexpected-error', reason }
 }
 
-const judgeExits = (exits: readonly Exit[], episodes: readonly Episode[]): Verdict => {
-  const mayBeIntended = (exit: Exit): boolean =>
-    exit.isNeverIntended !== true && isOrderly(exit) && listClusterFaults(exit, episodes).length > 0
+/** Whether an exit without an excuse is a violation. Any other makes the verdict unknown. */
+export const isCrash = (exit: Exit, episodes: readonly Episode[]): boolean =>
+  exit.killedBy === undefined &&
+  (exit.isNeverIntended === true || !isOrderly(exit) || listClusterFaults(exit, episodes).length === 0)
+
+const judgeExits = (exits: readonly Exit[], episodes: readonly Episode[], history: History): Verdict => {
   const own = exits.filter(({ killedBy }) => killedBy === undefined)
-  const crashes = own.filter((exit) => !mayBeIntended(exit))
-  if (crashes.length > 0) return { valid: false, anomalies: [describeCrashes(crashes, episodes)] }
+  const crashes = own.filter((exit) => isCrash(exit, episodes))
+  if (crashes.length > 0) {
+    const report = findFatalReport(findObservations(history, 'log-report'), crashes[0]!)
+    return { valid: false, anomalies: [withReport(describeCrashes(crashes, episodes), crashes[0]!, report)] }
+  }
   if (own[0] !== undefined) {
     const reason = `${describeExit(own[0])}${adviseDeclaration(own[0], episodes)}`
     return { valid: 'unknown', code: 'undeclared-stop', reason }
@@ -96,14 +96,27 @@ const adviseDeclaration = (exit: Exit, episodes: readonly Episode[]): string => 
 }
 
 /** A process may log anything last, such as "shutting down". That line counts only if it is an error. */
-const findCause = ({ signal, exitCode, site, logLine, thrownIn, hasFatalError }: Exit): Cause => {
+const findCause = ({ signal, exitCode, site, logLine, thrownIn, hasFatalError, isStatusUnknown }: Exit): Cause => {
   const place = thrownIn ?? site?.function
-  const isSimulated = signal === undefined && exitCode === undefined
+  const isSimulated = signal === undefined && exitCode === undefined && !isStatusUnknown
   const isError = hasFatalError || isSimulated || thrownIn !== undefined || NAMES_FAILURE.test(logLine ?? '')
   return {
     ...(signal === undefined ? exitCode !== undefined && { exitCode } : { signal }),
     ...(place !== undefined && { place }),
     ...(logLine !== undefined && isError && { message: logLine }),
+  }
+}
+
+/** The first lines of two sanitizers' reports are alike, so only their stacks tell two such crashes apart. */
+const withReport = (crash: Anomaly, exit: Exit, report: Report | undefined): Anomaly => {
+  if (report === undefined) return crash
+  const isQuoted = isQuotedBy(report, exit)
+  const place = crash.cause?.place ?? (isQuoted ? report.place : describeBug(report))
+  return {
+    ...crash,
+    ...(!isQuoted && { summary: `${crash.summary}; it had logged ${describeBug(report)}` }),
+    ...(report.lines && { log: report.lines }),
+    cause: { ...crash.cause, ...(place !== undefined && { place }) },
   }
 }
 
@@ -122,7 +135,9 @@ const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[])
 }
 
 /** Returns the words after "ended with": `SIGSEGV in replay_log (libstore.so)`. */
-export const describeEnding = ({ signal, exitCode, site }: Pick<Exit, 'signal' | 'exitCode' | 'site'>): string => {
+export const describeEnding = (exit: Pick<Exit, 'signal' | 'exitCode' | 'site' | 'isStatusUnknown'>): string => {
+  const { signal, exitCode, site } = exit
+  if (exit.isStatusUnknown) return 'an unknown exit code'
   const status = signal ?? (exitCode === undefined ? 'an exception' : `exit code ${exitCode}`)
   if (site === undefined) return status
   const place = site.function ? `${site.function} (${site.file})` : `${site.file}+0x${site.offset.toString(16)}`

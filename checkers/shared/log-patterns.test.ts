@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { unlimited } from '../core/checker.ts'
-import { findLoggedError, findLogPatterns, type LogLine } from './log-patterns.ts'
+import { findAlarm, findLoggedError } from './log-patterns.ts'
 
-const lines = (...text: readonly string[]): readonly LogLine[] =>
-  text.map((line, at) => ({ node: 'n1', file: 'db.log', number: at + 1, text: line }))
-const find = (...text: readonly string[]) => findLogPatterns(lines(...text), unlimited)
+const find = (...lines: readonly string[]) => lines.flatMap((line) => findAlarm(line)?.name ?? [])
 
 /**
  * Sample log lines from real programs: Go and its race detector, etcd, PostgreSQL, Redis, the JVM, Rust, glibc and
@@ -46,7 +43,7 @@ const bugLines: Record<string, readonly string[]> = {
 describe('a log line that indicates a bug is reported', () => {
   for (const [type, some] of Object.entries(bugLines))
     test.each(some)(`${type}: %s`, (text) => {
-      expect(find('ready', text)).toEqual([`${type}: 1 line in the logs; first n1, db.log:2: ${text}`])
+      expect(find('ready', text)).toEqual([type])
     })
 })
 
@@ -60,18 +57,6 @@ test('log lines of healthy programs are not reported', () => {
     'panicking is not what this server does',
   )
   expect(found).toEqual([])
-})
-
-test('only the first matching line is quoted, and a long line is truncated', () => {
-  const long = `panic: ${'x'.repeat(300)}`
-  expect(find(...Array.from({ length: 25 }, () => long))).toEqual([
-    `panic: 25 lines in the logs; first n1, db.log:1: ${long.slice(0, 199)}…`,
-  ])
-})
-
-test('the search returns nothing if a limit is exceeded', () => {
-  const endless = lines(...Array.from({ length: 5000 }, () => 'panic: x'))
-  expect(findLogPatterns(endless, { exceeded: () => 'beyond the time limit' })).toEqual([])
 })
 
 describe('exceptions', () => {
@@ -123,12 +108,6 @@ describe('exceptions', () => {
     expect(findLoggedError([...clientLeft, ...deadThread, ...clientLeft], false)?.logLine).toBe(noSpace)
     expect(findLoggedError([...clientLeft, 'serving'], false)).toBeUndefined()
   })
-
-  test('findLogPatterns reports an uncaught exception, but not a traceback that a handler logged', () => {
-    expect(find(...clientLeft, ...deadThread)).toEqual([
-      `uncaught-exception: 1 line in the logs; first n1, db.log:10: ${noSpace}`,
-    ])
-  })
 })
 
 test.each([
@@ -159,4 +138,10 @@ test.each([
   ],
 ])('the error that ends a log was thrown in %s', (place, ...log) => {
   expect(findLoggedError(log, true)?.thrownIn).toBe(place)
+})
+
+test("a panic from which Go's HTTP server has recovered is alarming, and not fatal", () => {
+  const line = '12:00:00 http: panic serving 10.0.0.1:4: assignment to entry in nil map'
+  expect(findAlarm(line)?.name).toBe('recovered-panic')
+  expect(findLoggedError([line], false)).toEqual({ logLine: line, isFatal: false })
 })

@@ -1,8 +1,7 @@
 /**
  * Finds lines in the logs of nodes that no healthy program prints: panics, uncaught exceptions, data races, failed
- * assertions, out-of-memory errors. Like Jepsen's `log-file-pattern`, with a list of patterns instead of one.
+ * assertions, out-of-memory errors. These patterns are loose; `log-formats.ts` has those that fail a run.
  */
-import type { Limits } from '../core/checker.ts'
 import {
   ExceptionReader,
   findLastMessage,
@@ -11,18 +10,6 @@ import {
   PYTHON_CHAIN,
   readJsonException,
 } from './exceptions.ts'
-import { pluralize } from './format.ts'
-
-/** One line of a node's log. */
-export interface LogLine {
-  readonly node: string
-  readonly file: string
-  /** Counted from 1. */
-  readonly number: number
-  readonly text: string
-}
-
-const UNCAUGHT = 'uncaught-exception'
 
 /** The first matching pattern wins, so the more specific ones come first. */
 const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] = [
@@ -60,11 +47,12 @@ const patterns: readonly { readonly name: string; readonly pattern: RegExp }[] =
     name: 'segmentation-fault',
     pattern: /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
   },
-  { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S|Fatal error: +Uncaught / },
+  { name: 'uncaught-exception', pattern: /^Exception in thread ".*" \S|Fatal error: +Uncaught / },
+  { name: 'recovered-panic', pattern: /\bhttp2?: panic serving / },
 ]
 
 /** The patterns that do not imply a crash: a program may keep running after it logs them. */
-const SURVIVABLE = ['data-race', 'corruption']
+const SURVIVABLE = ['data-race', 'corruption', 'recovered-panic']
 
 const MAX_QUOTE_LENGTH = 200
 
@@ -73,29 +61,15 @@ const quote = (text: string): string =>
 
 const matchPattern = (text: string): string | undefined => patterns.find(({ pattern }) => pattern.test(text))?.name
 
-/**
- * Returns one note for each pattern that matches, quoting the first matching line. Returns no notes if the limits are
- * exceeded. O(lines × patterns).
- */
-export const findLogPatterns = (lines: Iterable<LogLine>, limits: Limits): readonly string[] => {
-  const found = new Map<string, { readonly first: LogLine; count: number }>()
-  const readers = new Map<string, ExceptionReader>()
-  let read = 0
-  for (const line of lines) {
-    if (++read % 4096 === 0 && limits.exceeded(0) !== undefined) return []
-    if (!readers.has(line.file)) readers.set(line.file, new ExceptionReader())
-    const exception = readers.get(line.file)!.read(line.text)
-    const name = exception?.isUncaught ? UNCAUGHT : matchPattern(line.text)
-    if (name === undefined) continue
-    const known = found.get(name)
-    const text = exception?.text ?? line.text
-    if (known === undefined) found.set(name, { first: { ...line, text }, count: 1 })
-    else known.count++
-  }
-  return [...found].map(([name, { first, count }]) => {
-    const { node, file, number, text } = first
-    return `${name}: ${pluralize(count, 'line')} in the logs; first ${node}, ${file}:${number}: ${quote(text)}`
-  })
+/** Every alarming line has one of these words. This saves most lines the patterns. */
+const ALARM_WORDS =
+  /race|sanitizer|runtime error|deadlock|memory|bad_alloc|mismatch|inconsistency|corrupt|malformed|invalid page|assert|invariant|panic|fatal|sig(segv|bus|abrt|nal)|segmentation|bug report|exception in/i
+
+/** Returns the kind of an alarming line, and the words that show it. */
+export const findAlarm = (text: string): { readonly name: string; readonly match: string } | undefined => {
+  if (!ALARM_WORDS.test(text)) return undefined
+  const found = patterns.find(({ pattern }) => pattern.test(text))
+  return found && { name: found.name, match: found.pattern.exec(text)![0] }
 }
 
 /** The line of a log that best explains why a node failed. */

@@ -22,6 +22,7 @@ import type {
 } from './cluster.ts'
 import type { RunControls, ShellRequest, StoppedRun } from './controls.ts'
 import type { BackendCache } from './memory.ts'
+import type { PortRange } from './shared/agent/addresses.ts'
 import type { ProgramRun } from './shared/maelstrom/processes.ts'
 
 /**
@@ -41,11 +42,54 @@ export interface SystemSource extends BackendNeeds {
   readonly command?: string
 }
 
+/** How clients use TLS. The certificates and the key are PEM texts. */
+export interface TlsSettings {
+  readonly ca?: string
+  readonly cert?: string
+  readonly key?: string
+  /** Whether the client must ask for TLS before the handshake, as in PostgreSQL's protocol. */
+  readonly asksAsPostgres: boolean
+}
+
 /** Servers that already run. */
 export interface RunningHosts {
+  readonly tls?: TlsSettings | undefined
   readonly nodes: readonly ClusterNode[]
   /** Removes the data that a run has written to a node. */
   removeData(cluster: RunningCluster, node: ClusterNode): Promise<void>
+}
+
+/** A user's machine that schism reaches with `ssh`. */
+export interface Machine {
+  /** `[USER@]HOST`, as `ssh` takes it. */
+  readonly destination: string
+  /** The file that replaces the user's usual ssh configuration. */
+  readonly sshConfig?: string
+  /** The node that it runs. Default: the next one. */
+  readonly node?: string
+  /** Its IPv4 address for nodes and clients. Default: the one at which `ssh` arrives. */
+  readonly address?: string
+}
+
+/** How to find and handle nodes that already run. The commands are for a root shell on a node's host. */
+export interface Attachment {
+  /** The node is the process that listens on this TCP port. */
+  readonly port: number
+  readonly startCommand?: string
+  readonly logCommand?: string
+}
+
+/** Machines on which schism starts the nodes of a system, or attaches to them. */
+export interface SshHosts {
+  readonly machines: readonly Machine[]
+  /** The only ports that clients and network faults touch. */
+  readonly ports: readonly PortRange[]
+  readonly attachment?: Attachment
+  readonly tls?: TlsSettings | undefined
+  /** The faults that cannot act there although the hosts have their abilities, each with the reason. */
+  readonly refusedFaults: ReadonlyMap<string, string>
+  /** The data types whose clients the system has lost, because they would see the data of earlier runs. */
+  readonly refusedDataTypes: readonly string[]
 }
 
 /** The system under test. It has exactly one of `source`, `program` and `hosts`. */
@@ -62,7 +106,7 @@ export interface Target {
   /** Present for `--program`. Describes the program's nodes in one run. */
   readonly program?: (run: RunRecord) => ProgramRun
   /** Present for `--hosts`. */
-  readonly hosts?: RunningHosts
+  readonly hosts?: RunningHosts | SshHosts
 }
 
 /** What a user wants to run. Before a run is planned, only the target and the named faults are known. */
@@ -155,7 +199,7 @@ export interface Backend extends BackendTraits {
   /** Defaults that differ from those in `results/contracts/run-parameters.ts`. */
   defaults?(target: Target): Partial<RunParameters>
   /** The abilities that faults can use on this target, if the host allows them too. */
-  listAbilities(target: Pick<Target, 'program'>): readonly Ability[]
+  listAbilities(target: Pick<Target, 'program'> & Partial<Pick<Target, 'hosts' | 'system'>>): readonly Ability[]
   /**
    * Says why no host could run this here, without looking at the host or starting anything.
    * @returns a sentence without its subject, such as "cannot simulate etcd"; undefined if the backend accepts
@@ -167,6 +211,10 @@ export interface Backend extends BackendTraits {
   probeAbilities?(request: ProbeRequest): Promise<readonly SupportCheck[]>
   /** The thorough checks of `schism doctor`. Absent if the backend needs nothing from the host. */
   examine?(context: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
+  /** Checks a user's own machines. Absent if the backend runs nothing there. */
+  examineMachines?(machines: readonly Machine[], signal: AbortSignal): Promise<readonly SupportCheck[]>
+  /** Undoes what dead runs have left on them, and returns those that needed it. @throws EnvironmentError */
+  repairMachines?(machines: readonly Machine[]): Promise<readonly string[]>
   /** Returns the machine that executes the jobs; undefined if that is this host. Absent if it always is. */
   findRemoteHost?(request: ProbeRequest): Promise<RemoteHost | undefined>
   /** Prepares a run that the backend has accepted. @throws EnvironmentError if this host cannot run it */

@@ -14,6 +14,7 @@ import type { ClusterNode, Peer } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
 import type { PrintProgress } from '../plugin/packages.ts'
 import type { System } from '../plugin/system.ts'
+import type { LogAccess } from './node-files.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
 export const READY_MS = 60_000
@@ -36,6 +37,8 @@ export interface ClusterRequest {
   readonly needs?: Readonly<Record<string, readonly Ability[]>>
   /** Whether to read the assertions that real processes report through an Antithesis SDK. */
   readonly hasAssertions?: boolean
+  /** The paths that the run will ask `readFiles` for: those of the system, the test and the options. */
+  readonly logPaths?: { readonly files: readonly string[]; readonly keep: readonly string[] }
   /** Shows a progress message to the user. */
   readonly progress: PrintProgress
   /** Aborts the start. Everything created so far is removed before `up` rejects. */
@@ -109,7 +112,7 @@ export interface LinkUse {
   readonly unprompted: number
 }
 
-export interface RunningCluster extends Cluster {
+export interface RunningCluster extends Cluster, LogAccess {
   /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
   awaitIdle?(): Promise<void>
   /** On virtual time: raises the limit of system calls, because the final reads go on beyond the settling time. */
@@ -124,6 +127,8 @@ export interface RunningCluster extends Cluster {
   /** Stand-ins for the system's clients, if those must run inside the cluster. */
   readonly clients?: System['clients']
   readonly setUp?: System['setUp']
+  /** Runs one of the system's `commands` where its clients run. */
+  readonly runCommand?: (name: string, node: string, signal: AbortSignal) => Promise<unknown>
   /** Absent if the nodes are not containers. */
   readonly access?: ContainerAccess
   /** Describes the environment for the report: engine, kernel, image and subnet. */

@@ -59,8 +59,11 @@ export const whyFaultsUnsupported = (
     : undefined
 }
 
-/** The first command-line argument that selects the system, such as `--program`. */
-export const findSystemArgument = ({ spec }: Target): string => formatSystem(spec.userSystem ?? spec.system)[0]!
+/** The first command-line option or argument that selects the system, such as `--program`. */
+export const findSystemArgument = ({ spec }: Target): string => {
+  const argv = formatSystem(spec.userSystem ?? spec.system)
+  return argv.find((word) => word.startsWith('--')) ?? argv[0]!
+}
 
 /** The refusal of a kind of system that the backend never runs. */
 export const describeUnsupportedTarget = (target: Target): string =>

@@ -20,7 +20,7 @@ const createFakeClusters = (reset?: () => Promise<void>) => {
     },
   })
   const play = async (nodes: number, ...needs: readonly Ability[]): Promise<void> => {
-    const request = { systemName: 'kv', nodes, options: {}, needs: { fault: needs } }
+    const request = { systemName: 'kv', system: {}, nodes, options: {}, needs: { fault: needs } }
     await (await clusters.up(request as unknown as ClusterRequest)).down()
   }
   return { events, clusters, play }

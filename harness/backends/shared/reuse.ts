@@ -18,7 +18,15 @@ export class ReusedClusters implements ClusterStarter {
 
   async up(request: ClusterRequest): Promise<RunningCluster> {
     const { systemName, nodes, options, version, image, hasAssertions } = request
-    const key = JSON.stringify([systemName, nodes, options, version, image, hasAssertions])
+    const key = JSON.stringify([
+      systemName,
+      nodes,
+      options,
+      version,
+      image,
+      hasAssertions,
+      request.system.hasAllInDataFolder,
+    ])
     const needs = new Set(Object.values(request.needs ?? {}).flat())
     const kept = this.free.find((one) => one.key === key && [...needs].every((n) => one.needs.has(n)))
     if (kept !== undefined) {

@@ -127,7 +127,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
     messages: clients,
     messageEvents: parts.watch,
     logs: { follow: async (listener) => parts.follow(listener) },
-    ...createMembership(request, own, outside, processes, clients),
+    ...createMembership(request, own, outside, processes, clients, () => running),
     uptimeMs: () => scheduler.now() / 1e6,
     sleep: (ms, signal) => sleep(scheduler, milliseconds(ms), signal),
     exec: async () => {
@@ -136,6 +136,10 @@ const simCluster = (request: SimRequest): RunningCluster => {
     primaries: async () => (await system.primaries?.(running, new AbortController().signal)) ?? [],
     awaitReady: (deadlineMs, signal) => parts.awaitReady(running, request, deadlineMs, signal),
     watchNodes: (observe) => parts.watchNodes(observe),
+    watchOutput: (write) => async () => {
+      for (const [name, lines] of parts.lines)
+        for (const line of lines) write(name, `${line.slice(line.indexOf(' ') + 1)}\n`, Number.parseFloat(line) * 1000)
+    },
     saveLogs: async (folder) => {
       await log?.save(folder)
       for (const [name, lines] of parts.lines)
@@ -159,11 +163,12 @@ const createMembership = (
   outside: Set<string>,
   processes: Processes,
   messages: Messages,
+  cluster: () => Cluster,
 ): Pick<Cluster, 'membership'> => {
   const { membership: protocol } = system
   if (protocol === undefined) return {}
   const write = async (): Promise<void> => {}
-  const parts = { protocol, own, spare: [], outside, processes, messages, write, clock: scheduler }
+  const parts = { protocol, own, spare: [], outside, processes, messages, cluster, write, clock: scheduler }
   return { membership: clusterMembership(parts) }
 }
 

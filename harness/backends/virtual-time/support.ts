@@ -61,6 +61,8 @@ const serverAbilities: readonly Ability[] = [
   'addresses',
   'signals',
   'freezer',
+  'membership',
+  'spare',
 ]
 
 export const listSupervisedAbilities = ({ program }: Pick<Target, 'program'>): readonly Ability[] => [

@@ -19,6 +19,8 @@ export interface ProgramNodeContext {
   /** Sends a node's message. @returns undefined or, if the message is invalid, a description of what was expected */
   send(message: Message, from: ProgramNode): string | undefined
   printed(node: string, text: string): void
+  /** Gets the same output as it comes, without the limit on the length of a line. */
+  wrote(node: string, text: string): void
   /** The program exited after a fault that may cause that. The checker decides, as it does for servers. */
   exited(exit: Exit): void
   /**
@@ -97,6 +99,7 @@ export class ProgramNode {
         onOutput: (text) => this.read(text),
         onErrorOutput: (text) => {
           if (this.isMuted) return
+          this.context.wrote(this.name, text)
           for (const line of this.errors.add(text, host.clock.now())) printed(this.name, line)
         },
         onStartFailure: (reason) => this.fail(`cannot be started: ${reason}`, false),

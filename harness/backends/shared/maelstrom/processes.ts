@@ -57,6 +57,7 @@ class ProcessCluster {
   /** Receives failures once the run has begun. */
   private observe: ((observation: Observation) => void) | undefined
   private hasFailed = false
+  private write: ((node: string, text: string, atMs: number) => void) | undefined
   private extraField: string | undefined
   /** Maps each restarted node that has not become ready to the reason. */
   private readonly unready = new Map<string, string>()
@@ -72,6 +73,7 @@ class ProcessCluster {
       printed: (node, text) => {
         for (const listener of this.listeners) listener({ node, text })
       },
+      wrote: (node, text) => this.write?.(node, text, host.clock.now() / 1e6),
       exited: (exit) => this.observe?.(exit),
       failed: (observation, message, mistake) => {
         this.hasFailed = true
@@ -141,6 +143,11 @@ class ProcessCluster {
       readLink: async (link) => router.links.read(link),
       countMessages: () => router.countMessages(),
       finish: (observe) => this.finish(observe),
+      watchOutput: (write) => {
+        this.write = write
+        for (const { name, errors } of this.all) write(name, errors.linesSince(0).join('\n'), clock.now() / 1e6)
+        return async () => {}
+      },
       saveLogs: async (folder) => {
         await router.log.save(folder)
         for (const { name, errors } of this.all) await writeFile(locateLog(folder, name), errors.text)
@@ -272,7 +279,7 @@ class ProcessCluster {
   private findExtraField(node: string, answer: Body): string | undefined {
     if (answer.type === 'error') return undefined
     const own = new Map(Object.entries(this.program.answerFields)).get(answer.type) ?? []
-    const allowed = ['type', 'msg_id', 'in_reply_to', ...own]
+    const allowed = ['type', 'msg_id', 'in_reply_to', 'session_token', ...own]
     const extra = Object.keys(answer).find((field) => !allowed.includes(field))
     return (
       extra &&

@@ -13,7 +13,8 @@ import type { System } from '../../../plugin/system.ts'
 import { errorCodes, isDefinite } from './message-errors.ts'
 import { programContainerSpec } from './spec.ts'
 
-type Optional = 'sizes' | 'members' | 'ready' | 'clients' | 'primaries' | 'membership' | 'spareDisks'
+type Optional =
+  'sizes' | 'members' | 'ready' | 'clients' | 'primaries' | 'membership' | 'commands' | 'spareDisks' | 'logs'
 
 export interface Simulation<O extends Options>
   extends Pick<System<O>, 'summary' | 'claims'>,

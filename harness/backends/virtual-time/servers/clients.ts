@@ -7,6 +7,8 @@ import { BrokenClient } from '../../../base/errors.ts'
 import { GUEST_PROGRAM } from '../../../base/source-places.ts'
 import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
 import type { DataType } from '../../../plugin/data-types.ts'
+import type { Peer } from '../../../plugin/members.ts'
+import type { MembershipProtocol } from '../../../plugin/system.ts'
 import type { World } from '../environment.ts'
 import { FIXED_VARIABLES, listHostFolders, type ProgramSandbox } from '../program-sandbox.ts'
 import type { ClientStatusUpdate, GuestMethods, HostMethods, Layout } from './guest.ts'
@@ -60,7 +62,7 @@ export class GuestClients {
     layout: Layout,
     methods: Omit<HostMethods, 'news'>,
   ) {
-    const node = layout.nodes.length + layout.helpers.length
+    const node = layout.nodes.length + layout.helpers.length + (layout.spare?.length ?? 0)
     supervisor.changeFiles(`clients ${digestCode(program.code)}`, () => {
       mkdirSync(supervisor.toHostPath(dirname(GUEST_PROGRAM)), { recursive: true })
       writeFileSync(supervisor.toHostPath(GUEST_PROGRAM), program.code)
@@ -92,6 +94,22 @@ export class GuestClients {
   replace(clients: Clients): Clients {
     const types = Object.keys(clients) as DataType[]
     return Object.fromEntries(types.map((type) => [type, this.createOpener(type)]))
+  }
+
+  /** Returns stand-ins for the membership hooks of a system. */
+  replaceMembership(protocol: MembershipProtocol): MembershipProtocol {
+    const forward =
+      <H extends 'add' | 'remove' | 'joining'>(hook: H) =>
+      (via: Peer, node: Peer, signal: AbortSignal) =>
+        this.rpc.call(hook, [via.name, node.name], signal)
+    const { add, remove, joining } = protocol
+    return {
+      ...protocol,
+      view: (via, _, signal) => this.rpc.call('view', via.name, signal),
+      ...(add && { add: forward('add') }),
+      ...(remove && { remove: forward('remove') }),
+      ...(joining && { joining: (via, node, _, signal) => forward('joining')(via, node, signal) }),
+    }
   }
 
   /** A stand-in for the system's `setUp`. */

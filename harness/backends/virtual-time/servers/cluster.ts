@@ -20,6 +20,8 @@ import {
 import { AssertionLog } from '../../shared/assertions/log.ts'
 import { addSdkFile, findSdkFile, loadSdkFile } from '../../shared/assertions/sdk-records.ts'
 import { sumDeclaredGraceMs } from '../../shared/lifecycle.ts'
+import { clusterMembership, restrictToMembers } from '../../shared/membership.ts'
+import { createTcpMessages } from '../../shared/node/messages.ts'
 import { awaitReady } from '../../shared/ready.ts'
 import { Supervision } from '../../shared/supervision.ts'
 import type { World } from '../environment.ts'
@@ -31,12 +33,13 @@ import { type ClientProgram, GuestClients } from './clients.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { ServerNode } from './node.ts'
+import { readJailFiles } from './node-files.ts'
 import { withOutsideHosts } from './outside.ts'
 import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
 
 export interface ClusterPlan {
-  /** The system's nodes, followed by its helpers. */
+  /** The system's nodes, followed by its helpers and by the nodes that a fault may add. */
   readonly jails: readonly JailPlan[]
   /** The nodes that may run programs which the user has built. */
   readonly ownNodes: readonly string[]
@@ -57,6 +60,9 @@ class ServerCluster {
   private readonly all: readonly ServerNode[]
   private readonly nodes: readonly ServerNode[]
   private readonly helpers: readonly ServerNode[]
+  private readonly spare: readonly ServerNode[]
+  /** The nodes that are no members now. */
+  private readonly outside: Set<string>
   private readonly clients: GuestClients
   private readonly clientPath: string | undefined
   private readonly faults: SupervisedFaults
@@ -90,17 +96,19 @@ class ServerCluster {
         }),
     )
     this.nodes = this.all.slice(0, members.length)
-    this.helpers = this.all.slice(this.nodes.length)
+    this.helpers = this.all.slice(members.length, members.length + (request.system.helpers?.length ?? 0))
+    this.spare = this.all.slice(members.length + this.helpers.length)
+    this.outside = new Set(this.spare.map(({ name }) => name))
     this.supervision = new Supervision(
       world.clock,
       this.all.map((node) => ({
         ...node.plan.spec.settings,
         name: node.name,
         isHelper: this.helpers.includes(node),
-        start: () => node.start(),
+        start: async () => (this.outside.has(node.name) ? undefined : node.start()),
       })),
     )
-    this.processes = this.supervision.wrap(this.describeProcesses())
+    this.processes = this.supervision.wrap(restrictToMembers(this.describeProcesses(), this.outside, request.system))
     world.code.watch(
       this.nodes.map(({ name, jail }) => ({
         name,
@@ -109,7 +117,8 @@ class ServerCluster {
       })),
     )
     const listPeers = (nodes: readonly ServerNode[]) => nodes.map(({ plan }) => plan.peer)
-    const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers) }
+    const spare = this.spare.length > 0 && { spare: listPeers(this.spare) }
+    const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers), ...spare }
     this.clients = new GuestClients(world, program, layout, {
       exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
       argv: async (node) => findNode(this.all, node).jail.tree.argv,
@@ -152,7 +161,7 @@ class ServerCluster {
     const { supervisor, clock, contact } = this.world
     const { system } = this.request
     const links = new Links(supervisor, clock, this.jailNames)
-    return {
+    const running: RunningCluster = {
       nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
       helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
       ...omitUndefined({ spareDisks: system.spareDisks }),
@@ -165,12 +174,14 @@ class ServerCluster {
       contact,
       clients: clients.replace(system.clients),
       setUp: (request, signal) => clients.setUp(request, signal),
+      runCommand: (name, node, signal) => clients.rpc.call('command', [name, node], signal),
       network: links,
       traffic: links.traffic,
       readLink: (link) => links.readUse(link),
       requests: new SupervisedRequests(this.world, this.jailNames),
       processes: this.processes,
       ...this.faults,
+      ...this.describeMembership(() => running),
       logs: {
         follow: async (listener) => {
           listeners.add(listener)
@@ -184,6 +195,14 @@ class ServerCluster {
       awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
       watchNodes: (observe) => this.watchNodes(observe),
       readOutput: async (node) => findNode(all, node).readOutput(),
+      watchOutput: (write) => {
+        for (const { name } of all) write(name, '')
+        listeners.add(({ node, text }) => write(node, `${text}\n`, clock.now() / 1e6))
+        return async () => {
+          for (const { log } of all) log.finishLines()
+        }
+      },
+      readFiles: (node, path, maxBytes) => readJailFiles(supervisor, findNode(all, node).jail.root, path, maxBytes),
       saveLogs: async (folder) => {
         await mkdir(folder, { recursive: true })
         const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
@@ -191,6 +210,28 @@ class ServerCluster {
       },
       down: async () => void (await supervisor.close()),
     }
+    return running
+  }
+
+  private describeMembership(cluster: () => RunningCluster): Pick<RunningCluster, 'membership'> {
+    const { membership: hooks } = this.request.system
+    if (hooks === undefined) return {}
+    const describe = (nodes: readonly ServerNode[]) => nodes.map(({ plan }) => toClusterNode(plan.peer))
+    const membership = clusterMembership({
+      protocol: this.clients.replaceMembership(hooks),
+      own: describe(this.nodes),
+      spare: describe(this.spare),
+      outside: this.outside,
+      processes: this.processes,
+      write: async (name, files) => {
+        for (const [path, text] of Object.entries(files)) findNode(this.all, name).jail.write(path, text)
+      },
+      // The hooks run in the clients' process, which has its own connections.
+      messages: createTcpMessages([]),
+      cluster,
+      clock: this.world.clock,
+    })
+    return { membership }
   }
 
   private watchNodes(observe: (observation: Observation) => void): ExitSubscription {
@@ -212,7 +253,7 @@ class ServerCluster {
     const { systemName, progress } = this.request
     const isStart = !this.hasStarted
     this.hasStarted = true
-    if (isStart) await startInOrder(this.all, { clock, signal, progress })
+    if (isStart) await startInOrder([...nodes, ...helpers], { clock, signal, progress })
     const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
     await awaitReady({
       systemName,
@@ -232,7 +273,7 @@ class ServerCluster {
   }
 
   private describeProcesses(): Processes {
-    const pick = (name: string): ServerNode => findNode(this.nodes, name)
+    const pick = (name: string): ServerNode => findNode([...this.nodes, ...this.spare], name)
     const onEach =
       (work: (node: ServerNode) => unknown) =>
       async (names: readonly string[]): Promise<void> =>
@@ -255,7 +296,7 @@ class ServerCluster {
       },
       wipe: onEach((node) => {
         node.wipe()
-        this.faults.disks?.writeBack([node.name])
+        if (this.nodes.includes(node)) this.faults.disks?.writeBack([node.name])
       }),
       isWiped: (name) => pick(name).isWiped(),
     }

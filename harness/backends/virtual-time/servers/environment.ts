@@ -10,6 +10,7 @@ import type { SystemSource } from '../../backend.ts'
 import type { ClusterRequest, Environment } from '../../cluster.ts'
 import { withSdkOutput } from '../../shared/assertions/sdk-records.ts'
 import { describeEngine, openEngine } from '../../shared/engine/engine.ts'
+import { listSpareMembers } from '../../shared/membership.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
 import { digestBuild } from '../build-digest.ts'
@@ -104,7 +105,8 @@ const addCoverageScript = ({ spec, files, ...plan }: JailPlan): JailPlan => {
 
 const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> => {
   const { system, options } = withSdkOutput(request)
-  const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
+  const initial = [...system.members(request.nodes), ...(system.helpers ?? [])]
+  const members = [...initial, ...listSpareMembers(request)]
   const images = await ensureImageFiles(request, members)
   const versionOf = readVersions(system, members, request.version)
   const peers = members.map((member, index) => ({
@@ -114,7 +116,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
   }))
   const jails: JailPlan[] = []
   for (const [index, peer] of peers.entries()) {
-    const spec = system.spec(peer, peers, options)
+    const spec = system.spec(peer, peers.slice(0, initial.length), options)
     // Options can change a node's settings after the backend has accepted the run.
     const refusal = whySettingsUnsupported(peer.name, spec.settings)
     if (refusal !== undefined) throw new EnvironmentError(`virtual time ${refusal}`, 'unsupported')

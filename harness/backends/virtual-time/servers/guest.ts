@@ -30,7 +30,7 @@ export type HostMethods = {
   news(news: ClientStatusUpdate): void
 }
 
-export type GuestMethods = ReturnType<typeof createMethods>
+export type GuestMethods = ReturnType<typeof createMethods> & ReturnType<typeof createMembershipMethods>
 
 interface OpenRequest {
   readonly client: number
@@ -49,6 +49,8 @@ interface GuestSetupRequest extends Omit<SetupRequest, 'contexts'> {
 export interface Layout {
   readonly nodes: readonly Peer[]
   readonly helpers: readonly Peer[]
+  /** The nodes that a fault may add. */
+  readonly spare?: readonly Peer[]
 }
 
 const PRIMARIES_TIMEOUT_MS = 2000
@@ -61,7 +63,7 @@ const describeCluster = (layout: Layout, system: System, host: () => Rpc<HostMet
   const cluster: Cluster = {
     nodes,
     helpers: layout.helpers.map(toClusterNode),
-    messages: createTcpMessages(nodes),
+    messages: createTcpMessages([...nodes, ...(layout.spare ?? []).map(toClusterNode)]),
     uptimeMs: monotonicMs,
     sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
     exec: (node, argv) => host().call('exec', { node, argv }),
@@ -71,6 +73,27 @@ const describeCluster = (layout: Layout, system: System, host: () => Rpc<HostMet
       (await system.primaries?.(cluster, AbortSignal.timeout(PRIMARIES_TIMEOUT_MS)).catch(() => [])) ?? [],
   }
   return cluster
+}
+
+/** The names of the node that is asked, and of the node that joins or leaves. */
+type Change = readonly [via: string, node: string]
+
+const createMembershipMethods = ({ membership }: System, cluster: Cluster, { spare = [] }: Layout) => {
+  const nodes = [...cluster.nodes, ...spare.map(toClusterNode)]
+  const find = (name: string) => findNode(nodes, name)
+  // A hook may return a driver's response, which is no data.
+  const request =
+    (hook: 'add' | 'remove') =>
+    async ([via, node]: Change, signal: AbortSignal): Promise<void> =>
+      void (await membership![hook]!(find(via), find(node), signal, cluster.messages!, cluster))
+  return {
+    view: async (via: string, signal: AbortSignal) =>
+      membership!.view(find(via), nodes, signal, cluster.messages!, cluster),
+    add: request('add'),
+    remove: request('remove'),
+    joining: async ([via, node]: Change, signal: AbortSignal) =>
+      membership!.joining!(find(via), find(node), nodes, signal),
+  }
 }
 
 const createMethods = (system: System, cluster: Cluster, host: () => Rpc<HostMethods>) => {
@@ -89,6 +112,11 @@ const createMethods = (system: System, cluster: Cluster, host: () => Rpc<HostMet
     ready: (_: undefined, signal: AbortSignal) => system.ready(cluster, signal),
     primaries: (_: undefined) => cluster.primaries(),
     wallTime: async (node: string, signal: AbortSignal) => system.wallTime?.(findNode(all, node), cluster, signal),
+    async command([name, node]: readonly [string, string], signal: AbortSignal) {
+      const said = await system.commands![name]!(findNode(all, node), cluster, signal)
+      // A command may return a driver's response, which is no data.
+      return typeof said === 'string' ? said : undefined
+    },
     async setUp({ nodes, ...request }: GuestSetupRequest, signal: AbortSignal) {
       const contexts = nodes.map(({ node, options }) => ({
         cluster,
@@ -137,8 +165,10 @@ export const runGuest = (system: System): void => {
   // The standard output carries the calls.
   globalThis.console = new Console(process.stderr)
   const host = () => rpc
-  const cluster = describeCluster(JSON.parse(process.argv[2]!), system, host)
+  const layout: Layout = JSON.parse(process.argv[2]!)
+  const cluster = describeCluster(layout, system, host)
+  const methods = { ...createMethods(system, cluster, host), ...createMembershipMethods(system, cluster, layout) }
   const write = (line: string): void => void writeSync(1, line)
-  const rpc: Rpc<HostMethods> = new Rpc(createMethods(system, cluster, host), write)
+  const rpc: Rpc<HostMethods> = new Rpc(methods, write)
   process.stdin.setEncoding('latin1').on('data', (text: string) => rpc.receive(text))
 }

@@ -13,9 +13,9 @@ import { listSupervisedAbilities } from '../support.ts'
 import system from '../testing/hostile-system.ts'
 
 const planEveryFault = async () => {
-  // This node is a script without connections, so it offers no request and no native thread.
+  // This node is a script without connections, so it offers no request, no native thread and no list of members.
   const abilities: readonly string[] = listSupervisedAbilities({}).filter(
-    (ability) => ability !== 'requests' && ability !== 'preemption',
+    (ability) => !['requests', 'preemption', 'membership'].includes(ability),
   )
   const faults = [...(await loadPlugIns('faults'))].filter(([, { needs }]) =>
     needs.every((ability) => abilities.includes(ability)),

@@ -36,6 +36,8 @@ export interface Jail {
   locateDisk(): string
   /** Call this before each start. It empties what a container keeps in memory: tmpfs folders and /dev/shm. */
   boot(): void
+  /** Creates or replaces a file. */
+  write(path: string, text: string): void
 }
 
 /** Shows a file or folder of the sandbox in a jail. */
@@ -258,6 +260,7 @@ export const createJail = (supervisor: Supervisor, plan: JailPlan, all: readonly
     root: locateRoot(node),
     dataFolder: findData(plan) && owner.folder,
     locateDisk: () => resolve('/', requireDisk(plan, all)),
+    write: (path, text) => writeFile(supervisor, node, path, text),
     boot: () => {
       for (const { name, isEmptied } of mounts) if (isEmptied) emptyFolder(supervisor, locateMount(name))
       // Emptying a folder also removes the mounts inside it, such as a file of settings.
@@ -266,15 +269,13 @@ export const createJail = (supervisor: Supervisor, plan: JailPlan, all: readonly
   }
 }
 
+const writeFile = (supervisor: Supervisor, node: number, path: string, content: string | Buffer, mode = 0o644): void =>
+  supervisor.send('write_file', { node, path: toAbsolute(path), mode, content: Buffer.from(content) })
+
 const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPlan[]): void => {
   const node = all.indexOf(plan)
-  const write = (path: string, content: string | Buffer, mode = 0o644): void =>
-    supervisor.send('write_file', {
-      node,
-      path: toAbsolute(path),
-      mode,
-      content: Buffer.from(content),
-    })
+  const write = (path: string, content: string | Buffer, mode?: number): void =>
+    writeFile(supervisor, node, path, content, mode)
   const { texts = [], copies = [] } = plan.spec.settings ?? {}
   write('/etc/hosts', formatHosts(plan, all))
   write('/etc/hostname', `${findHostname(plan, all)}\n`)
