@@ -26,6 +26,8 @@ export type FaultEffects = {
   readonly atRequest?: string
   /** The fault acts at one system call, which its evidence names. */
   readonly atSystemCall?: true
+  /** The episode is an operator's command, which the system may refuse. Its evidence then has `changesNothing`. */
+  readonly isCommand?: true
 }
 
 /** A change of a file that was not synced when the power failed. Its `fate` is `kept`, `torn` or `lost`. */

@@ -10,6 +10,7 @@ import type { Departure } from './departures.ts'
 import type { FaultEffects } from './fault-effects.ts'
 import type { ProbedAction, Settling } from './final-events.ts'
 import { inferEffects } from './implied-effects.ts'
+import type { LogObservation } from './log-events.ts'
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [k: string]: Json }
 
@@ -41,6 +42,8 @@ export interface Exit {
   /** The exit code or signal. Both are absent if a simulated program threw an error. */
   readonly exitCode?: number
   readonly signal?: string
+  /** Both are also absent for a process on a user's host that schism has not started. */
+  readonly isStatusUnknown?: true
   /** Only virtual time records it. Without `signal`, a child has crashed, and `exitCode` passes that on. */
   readonly site?: CrashSite
   /** How long the process had run. */
@@ -261,6 +264,7 @@ export type Observation =
   /** A node has looked up a name or connected to an address, and neither a service nor the test answers for it. */
   | { readonly kind: 'unknown-host'; readonly node: string; readonly host: string }
   | Departure
+  | LogObservation
   /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */
   | {
       readonly kind: 'scheduled-job'

@@ -1,6 +1,6 @@
 /** Reads the fault episodes of a history that never began, or that the system could not notice. */
 import type { History } from '../core/history/history.ts'
-import { type FaultRecord, findObservations, type Observation } from './fault-events.ts'
+import { type Episode, type FaultRecord, findObservations, type Observation } from './fault-events.ts'
 
 /** An episode that was never injected, because its trigger did not occur. */
 export interface SkippedEpisode {
@@ -34,3 +34,7 @@ export const readUnnoticedEpisodes = (
         : [[unnoticedEpisode, message] as const],
     ),
   )
+
+/** Whether the episode is an operator's command that the system has not accepted. */
+export const isRefusedCommand = ({ effects, evidence }: Episode): boolean =>
+  effects.isCommand === true && evidence?.changesNothing === true

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import type { Random, Targets, Topology } from '../../harness/index.ts'
-import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } from './shifts.ts'
+import { checkClocks, clockPlanFields, defineClockFault, drawAroundTimeouts, nonZeroNumberSchema } from './shifts.ts'
 
 const YEAR_MS = 365 * 86_400_000
 
@@ -32,7 +32,9 @@ export default defineClockFault({
   effects: { clockShiftMs: ({ ms }) => ms },
   plan: (topology, random, nth) => ({
     targets: pickTargets(topology, random, nth),
-    ms: random.pick([-1, 1]) * random.pick(nth < 2 ? sizesMs[0] : random.pick(sizesMs)),
+    ms:
+      random.pick([-1, 1]) *
+      (drawAroundTimeouts(topology, random) ?? random.pick(nth < 2 ? sizesMs[0] : random.pick(sizesMs))),
   }),
   skew: ({ ms }) => ({ kind: 'jump', ms }),
   observe: (cluster, { targets, done }) => checkClocks(cluster, targets, done.skewed),

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets } from '../../harness/index.ts'
-import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } from './shifts.ts'
+import { checkClocks, clockPlanFields, defineClockFault, drawAroundTimeouts, nonZeroNumberSchema } from './shifts.ts'
 
 const DAY_MS = 86_400_000
 
@@ -25,7 +25,9 @@ export default defineClockFault({
   effects: { clockShiftMs: ({ ms }) => ms },
   plan: (topology, random, nth) => ({
     targets: planTargets(topology, random, nth, 'minority'),
-    ms: random.pick([-1, 1]) * random.pick(nth === 0 ? [1_000, 5_000] : [50, 200, 1_000, 60_000]),
+    ms:
+      random.pick([-1, 1]) *
+      (drawAroundTimeouts(topology, random) ?? random.pick(nth === 0 ? [1_000, 5_000] : [50, 200, 1_000, 60_000])),
     periodMs: random.pick([20, 50, 200, 1_000]),
   }),
   skew: ({ ms, periodMs }) => ({ kind: 'strobe', ms, periodMs }),

@@ -11,9 +11,11 @@ import {
   type Evidence,
   type Fault,
   type Json,
+  type Random,
   type ReportedClock,
   type Skew,
   type Targets,
+  type Topology,
   targets,
 } from '../../harness/index.ts'
 import { defineNodeFault } from '../shared/nodes.ts'
@@ -43,6 +45,13 @@ export const nonZeroNumberSchema = (max: number) =>
     .min(-max)
     .max(max)
     .refine((value) => value !== 0, 'expected a number other than 0')
+
+/** Multiples of the failover time. A small shift ends a lease early or late, and a large one outlasts an election. */
+const TIMEOUT_MULTIPLES = [0.5, 1, 2, 4, 10]
+
+/** The size of a shift near the system's own timeouts, ms. Undefined if they are unknown. */
+export const drawAroundTimeouts = ({ failoverMs }: Topology, random: Random): number | undefined =>
+  failoverMs && Math.ceil(failoverMs * random.pick(TIMEOUT_MULTIPLES))
 
 /**
  * How many processes of each node had a skewed clock at injection time. This proves the skew for a node that has exited

@@ -10,6 +10,7 @@ import { openCommands } from './commands.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { openListAppend } from './list-append.ts'
 import { openLock, openLockedSet } from './locks.ts'
+import { commands } from './maintenance.ts'
 import { membership } from './membership.ts'
 import { spec } from './nodes.ts'
 import { etcdOptions } from './options.ts'
@@ -36,6 +37,7 @@ export default defineSystem({
   primaries,
   wallTime,
   membership,
+  commands,
   // A member that is removed, or that the others do not expect at its start, logs a fatal error and ends.
   stopsAfter: 'membership',
   clients: {

@@ -37,6 +37,7 @@ const effectsSchema = z
     isForced: flag,
     atRequest: z.string(),
     atSystemCall: flag,
+    isCommand: flag,
   } satisfies { [E in keyof FaultEffects]-?: z.ZodType<FaultEffects[E]> })
   .partial()
 
@@ -48,7 +49,7 @@ export const checkEffects = (name: string, fault: Fault, plan: Json): void => {
   if ('effect' in fault) throw new UsageError(`fault ${name}: unknown member "effect"; did you mean "effects"?`)
   const [issue] = effectsSchema.safeParse(findEffects(fault, plan)).error?.issues ?? []
   if (issue === undefined) return
-  const known = Object.keys(effectsSchema.shape).filter((one) => one !== 'onlyDelays')
+  const known = Object.keys(effectsSchema.shape).filter((one) => one !== 'onlyDelays' && one !== 'isCommand')
   const expected = issue.path.length === 0 ? `; expected an object with some of ${known.join(', ')}` : ''
   throw new UsageError(`fault ${name}: ${['effects', ...issue.path].join('.')}: ${issue.message}${expected}`)
 }

@@ -7,7 +7,8 @@ import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { testFault, testTopology } from '../../testing/faults.ts'
 import { checkSchedule } from './check.ts'
-import { generateSchedule, hasPossiblePlan, mayOverlap } from './generate.ts'
+import { generateSchedule, hasPossiblePlan } from './generate.ts'
+import { applyShortForm } from './short-form.ts'
 
 const clock = new Scheduler()
 const all = new Map<string, Fault>([
@@ -15,9 +16,11 @@ const all = new Map<string, Fault>([
   ['slow', testFault(clock, { acts: 'links' })],
   ['clock', testFault(clock, { acts: 'clock' })],
   ['kill', testFault(clock, { acts: 'node' })],
-  ['pause', testFault(clock, { acts: 'node' })],
-  ['lonely', testFault(clock)],
+  ['pause', { ...testFault(clock, { acts: 'node' }), effects: { freezes: true } }],
+  ['vague', testFault(clock)],
 ])
+const { faults: real } = await loadCatalog()
+const pick = (...names: readonly string[]) => new Map(names.map((name) => [name, real.get(name)!]))
 const topology = testTopology(5)
 const generate = (seed: number, timeLimitS: number, faults = all) =>
   generateSchedule({ faults, topology, timeLimitS, random: random(seed) }).episodes
@@ -44,30 +47,83 @@ describe('a generated schedule', () => {
     )
   })
 
-  test('has quiet windows, and only compatible faults overlap', async () => {
+  test('has a quiet window of 4 s after at most 17 s of faults', async () => {
     await fc.assert(
       fc.property(fc.integer(), (seed) => {
-        const episodes = generate(seed, 300) as readonly Timed[]
-        for (const [a, b] of pairs(episodes)) expect(mayOverlap(a, b, all)).toBe(true)
-        const alone = episodes.filter((one) => !episodes.some((a) => a.at < one.at && one.at < a.at + a.for))
-        for (const [place, { at }] of alone.entries()) {
-          const before = alone[place - 1]
-          expect(at).toBeGreaterThan(before === undefined ? 0 : before.at + before.for)
+        let [start, end] = [0, 0]
+        for (const { at, for: length } of generate(seed, 300) as readonly Timed[]) {
+          if (at > end) {
+            expect(at - end).toBeGreaterThan(3.98)
+            start = at
+          }
+          end = Math.max(end, at + length)
+          expect(end - start).toBeLessThan(17.02)
         }
       }),
     )
   })
 
-  test('has few overlaps', () => {
-    const schedules = Array.from({ length: 50 }, (_, seed) => generate(seed, 300))
-    const together = schedules.flatMap(pairs)
-    expect(together.length).toBeGreaterThan(20)
-    expect(together.length).toBeLessThan(schedules.flat().length / 4)
-    expect(together.flat().map(({ fault }) => fault)).not.toContain('lonely')
+  test('lets all faults meet that do not undo each other', () => {
+    const met = Array.from({ length: 20 }, (_, seed) => pairs(generate(seed, 300)))
+      .flat()
+      .map((pair) => pair.map(({ fault }) => fault).toSorted())
+    const apart = ['cut slow', 'kill vague']
+    const possible = [...all.keys()].flatMap((a) => [...all.keys()].flatMap((b) => (a < b ? `${a} ${b}` : [])))
+    expect(new Set(met.map((pair) => pair.join(' ')))).toEqual(new Set(possible).difference(new Set(apart)))
+  })
+
+  test.each([3, 5])(
+    'of partitions, kills and pauses on %i nodes has two of them for a quarter of their time',
+    (nodes) => {
+      const faults = pick('partition', 'kill', 'pause')
+      for (let seed = 1; seed <= 5; seed++) {
+        const { episodes } = generateSchedule({
+          faults,
+          topology: testTopology(nodes),
+          timeLimitS: 3600,
+          random: random(seed),
+        })
+        const active = Array.from({ length: 3600 }, (_, s) =>
+          episodes.filter(({ at, for: length }) => at! <= s && s < at! + length),
+        )
+        const countSeconds = (least: number) => active.filter(({ length }) => length >= least).length
+        expect(countSeconds(2) / countSeconds(1)).toBeGreaterThan(0.25)
+      }
+    },
+  )
+
+  test.each(['wipe', 'damage:truncate'])('takes away no other node during a %s', (name) => {
+    const met = pairs(generate(1, 3000, pick(name, 'partition', 'loss', 'kill', 'pause')))
+    const withLoss = met.filter((pair) => pair.some(({ fault }) => fault === name))
+    expect(withLoss.length).toBeGreaterThan(5)
+    for (const [first, later] of withLoss) {
+      const { targets } = first.plan as { targets: string[] }
+      expect([first.fault, targets.length]).toEqual([name, 1])
+      expect(later.plan).toMatchObject(
+        later.fault === 'loss' ? { links: { of: targets } } : { shape: 'isolate', targets },
+      )
+    }
+  })
+
+  test('keeps a fault at the place of its short form', () => {
+    const faults = pick('wipe').set('cut', applyShortForm({ name: 'partition', parts: ['n1'] }, real, topology))
+    const cuts = generate(1, 3000, faults).filter(({ fault }) => fault === 'cut')
+    expect(new Set(cuts.map(({ plan }) => JSON.stringify(plan))).size).toBe(1)
+  })
+
+  test('has the same faults with and without a command, which comes before, during and between them', () => {
+    const compact = { ...testFault(clock), effects: { isCommand: true } } as const
+    const episodes = generate(1, 300, new Map([...all, ['compact', compact]]))
+    const commands = episodes.filter(({ fault }) => fault === 'compact')
+    const faults = generate(1, 300)
+    expect(episodes).toEqual([...faults, ...commands])
+    expect(commands[0]!.at).toBeLessThan(faults[0]!.at!)
+    const areDuring = commands.slice(1).map((one) => pairs([one, ...faults]).some(([first]) => first === one))
+    expect(new Set(areDuring)).toEqual(new Set([true, false]))
   })
 
   test('of real faults is always valid, for any seed and cluster size', async () => {
-    const { faults } = await loadCatalog()
+    const faults = real
     await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 7 }), (seed, nodes) => {
         const topology = { ...testTopology(nodes), hasMembership: true }
@@ -94,22 +150,4 @@ describe('a generated schedule', () => {
   test('is empty if no faults are requested', () => {
     expect(generate(5, 60, new Map())).toEqual([])
   })
-})
-
-test.each([
-  ['a clock skew may overlap with a partition', 'clock', ['n1'], 'cut', ['n1'], true],
-  ['two network faults may not overlap', 'slow', ['n1'], 'cut', ['n2'], false],
-  ['a kill may not overlap with a clock skew on the same node', 'kill', ['n1'], 'clock', ['n1'], false],
-  ['a kill may overlap with a clock skew on another node', 'kill', ['n1'], 'clock', ['n2'], true],
-  ['a kill may not overlap with a pause', 'kill', ['n1'], 'pause', ['n2'], false],
-  ['a kill may not overlap with a clock skew on the leader', 'kill', ['n1'], 'clock', 'primary', false],
-  ['a fault that does not declare `acts` may not overlap with another', 'lonely', ['n1'], 'clock', ['n2'], false],
-] as const)('%s, whichever comes first', (_, a, targetsOfA, b, targetsOfB, expected) => {
-  const first = { fault: a, plan: { targets: [...targetsOfA] } }
-  const second = {
-    fault: b,
-    plan: { targets: typeof targetsOfB === 'string' ? targetsOfB : [...targetsOfB] },
-  }
-  expect(mayOverlap(first, second, all)).toBe(expected)
-  expect(mayOverlap(second, first, all)).toBe(expected)
 })

@@ -1,8 +1,8 @@
 /**
- * Generates a fault schedule from the seed. Faults take turns, with quiet windows in between in which the cluster
- * recovers and clients make progress: a system that never works violates nothing. Most failures need only one fault at
- * a time (Alquraan et al., OSDI 2018), so most episodes are alone; some overlap with another fault that does not
- * interfere with the first.
+ * Generates a fault schedule from the seed. Each fault in turn opens a time of trouble. Every other fault decides by
+ * itself whether it joins, and when it begins and ends, as far as `overlap.ts` allows. Then follows a quiet window, in
+ * which the cluster recovers and clients make progress: a system that never works violates nothing. An operator's
+ * commands come at times of their own.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
@@ -12,6 +12,8 @@ import type { Fault } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { checkEffects } from './effects.ts'
+import { aimPlan, destroysData, fitsPlacement, isCommand, placeDuring, readNamedTargets } from './overlap.ts'
+import { namesLeader } from './targets.ts'
 import { roundSeconds } from './times.ts'
 
 /** Length of an episode and of the quiet window after it, in s, for runs of a minute or more. */
@@ -22,8 +24,21 @@ const MAELSTROM_INTERVAL_S = 10
 /** In Maelstrom's schedule, an episode or a pause lasts at least this long, s. */
 const SHORTEST_S = 0.1
 
-/** One in this many episodes gets an overlapping episode, if another fault fits. */
-const OVERLAP_ONE_IN = 4
+/** The chance that a fault joins another one, and when it then begins, as a share of that one's length. */
+const JOINING = { chance: 0.5, from: 0.1, to: 0.7 }
+/** A fault gives up on joining after this many plans that do not fit. */
+const MAX_JOINING_DRAWS = 5
+
+/** The time between two uses of one command, s. A run has room for at least `MIN_COMMANDS` of the longest. */
+const COMMAND_GAP_S = { from: 1, to: 8 }
+const MIN_COMMANDS = 4
+/** The planned length of a command, s. Its episode lasts until the command has returned. */
+export const COMMAND_S = 0.01
+
+type Span = { readonly from: number; readonly to: number }
+type TimedEpisode = PlannedEpisode & { readonly at: number }
+
+const drawBetween = ({ from, to }: Span, random: Random): number => from + random.float() * (to - from)
 
 export interface ScheduleRequest {
   /** By name, in the order given by the user. */
@@ -38,11 +53,33 @@ export interface ScheduleRequest {
 /** Generates as many episodes as fit into the time limit, at least one for each fault. @throws UsageError */
 export const generateSchedule = (request: ScheduleRequest): Schedule => {
   const { topology } = request
-  const faults = new Map([...request.faults].filter(([, fault]) => hasTargets(fault, topology)))
+  const faults = new Map([...request.faults].filter(([, fault]) => !isCommand(fault) && hasTargets(fault, topology)))
   const [first] = faults.values()
-  if (first === undefined) return { episodes: [] }
-  const alternates = topology.hasMaelstromFaults && faults.size === 1 && first.acts === 'links'
-  return (alternates ? alternate : takeTurns)({ ...request, faults })
+  const alternates = topology.hasMaelstromFaults && faults.size === 1 && first?.acts === 'links'
+  const episodes = first === undefined ? [] : (alternates ? alternate : takeTurns)({ ...request, faults }).episodes
+  return { episodes: [...episodes, ...generateCommands(request)] }
+}
+
+/** Spreads the commands among the request's faults over the run. The first of each comes before the first fault. */
+export const generateCommands = (request: ScheduleRequest): readonly PlannedEpisode[] => {
+  const { faults, timeLimitS } = request
+  const scale = Math.min(1, timeLimitS / (MIN_COMMANDS * COMMAND_GAP_S.to))
+  const planned = createPlanner(request)
+  // Two short forms may name the same command, whose episodes must not overlap.
+  const taken = new Set<number>()
+  return [...faults.keys()]
+    .filter((name) => isCommand(faults.get(name)!))
+    .flatMap((fault) => {
+      const random = request.random.fork(`times of ${fault}`)
+      const episodes: PlannedEpisode[] = []
+      let at = roundSeconds(scale * COMMAND_GAP_S.from * random.float())
+      while (at + COMMAND_S <= timeLimitS) {
+        if (!taken.has(at)) episodes.push({ at, for: COMMAND_S, fault, plan: planned(fault) })
+        taken.add(at)
+        at = roundSeconds(at + COMMAND_S + scale * drawBetween(COMMAND_GAP_S, random))
+      }
+      return episodes
+    })
 }
 
 /**
@@ -81,21 +118,53 @@ const takeTurns = (request: ScheduleRequest): Schedule => {
     (request.intervalS ?? meanS) / meanS,
     timeLimitS / (faults.size * (FAULT_S.to + QUIET_S.to) + QUIET_S.to),
   )
-  const draw = ({ from, to }: { from: number; to: number }): number =>
-    roundSeconds(scale * (from + random.float() * (to - from)))
+  const draw = (span: Span, from = random): number => roundSeconds(scale * drawBetween(span, from))
   const planned = createPlanner(request)
-  const overlaps = random.fork('overlaps')
   let at = draw(QUIET_S)
-  for (let turn: string[] = []; ;) {
+  for (let turn: string[] = [], turns = 1; ; turns++) {
     if (turn.length === 0) turn = random.shuffle([...faults.keys()])
     const length = draw(FAULT_S)
     if (at + length > timeLimitS) return limitEpisodeCounts({ episodes }, request)
     const name = turn.shift()!
-    const episode = { at, for: length, fault: name, plan: planned(name) }
-    episodes.push(episode)
-    if (overlaps.int(1, OVERLAP_ONE_IN) === 1) episodes.push(...overlappingEpisode(episode, request, planned, overlaps))
-    at = roundSeconds(at + length + draw(QUIET_S))
+    const together: TimedEpisode[] = [{ at, for: length, fault: name, plan: planned(name) }]
+    // The faults that have not had their first turn keep the time for it.
+    const latest = timeLimitS - Math.max(0, faults.size - turns) * scale * (FAULT_S.to + QUIET_S.to)
+    const chance = random.fork(`joining ${turns}`)
+    const joining = [...faults.keys()]
+      .filter((other) => other !== name && chance.float() < JOINING.chance)
+      .map((fault) => ({ fault, at: roundSeconds(at + length * drawBetween(JOINING, chance)) }))
+    for (const one of joining.toSorted((a, b) => a.at - b.at)) {
+      const lengthS = Math.min(draw(FAULT_S, chance), Math.floor(100 * (latest - one.at)) / 100)
+      const plan = lengthS > 0 ? drawJoiningPlan(one.fault, together, request, chance) : undefined
+      if (plan !== undefined) together.push({ at: one.at, for: lengthS, fault: one.fault, plan })
+    }
+    episodes.push(...together)
+    at = roundSeconds(Math.max(...together.map((one) => one.at + one.for)) + draw(QUIET_S))
   }
+}
+
+/** Draws a plan with which a fault may join all the active episodes. Undefined if it finds none. */
+const drawJoiningPlan = (
+  name: string,
+  active: readonly TimedEpisode[],
+  { faults, topology }: ScheduleRequest,
+  random: Random,
+): Json | undefined => {
+  const fault = faults.get(name)!
+  // These are only joined by others: a fault with few episodes needs them for its turns, and a loss of data must begin
+  // in a cluster that has had time to recover.
+  if (fault.maxEpisodes !== undefined || destroysData(fault)) return undefined
+  const placements = active.map((one) => placeDuring(faults.get(one.fault)!, fault))
+  const shared = active[placements.indexOf('same-nodes')]
+  for (let draw = 1; draw <= MAX_JOINING_DRAWS; draw++) {
+    const drawn = fault.plan(topology, random.fork(`${name}/${draw}`), draw)
+    const plan = shared === undefined ? drawn : aimPlan(name, drawn, readNamedTargets(shared.plan) ?? null)
+    // There may be no leader until the active faults have ended.
+    if (plan === undefined || namesLeader(plan)) continue
+    const fits = active.every((one, nth) => fitsPlacement(placements[nth]!, one.plan, plan))
+    if (fits && fault.refuses?.(plan, topology) === undefined) return plan
+  }
+  return undefined
 }
 
 /** Drops episodes beyond a fault's maximum count, such as upgrades past the last version. */
@@ -149,51 +218,3 @@ const drawPlan = (
 /** Whether the fault has a valid plan for this cluster. A wipe, for example, needs a majority that stays. */
 export const hasPossiblePlan = (fault: Fault, topology: Topology): boolean =>
   hasTargets(fault, topology) && 'plan' in drawPlan(fault, topology, stream(0), 0)
-
-/**
- * Generates an episode of another fault that runs during `first`. Returns an empty list if no fault may overlap with
- * it.
- */
-const overlappingEpisode = (
-  first: PlannedEpisode & { readonly at: number },
-  { faults }: ScheduleRequest,
-  planned: (name: string) => Json,
-  random: Random,
-): readonly PlannedEpisode[] => {
-  const others = [...faults.keys()].filter(
-    (name) => name !== first.fault && couldOverlap(faults.get(first.fault)!, faults.get(name)!),
-  )
-  if (others.length === 0) return []
-  const fault = random.pick(others)
-  const at = roundSeconds(first.at + (0.1 + 0.3 * random.float()) * first.for)
-  const length = roundSeconds(0.5 * first.for)
-  const second = { at, for: length, fault, plan: planned(fault) }
-  return mayOverlap(first, second, faults) ? [second] : []
-}
-
-const couldOverlap = (a: Fault, b: Fault): boolean => a.acts !== undefined && b.acts !== undefined && a.acts !== b.acts
-
-/** Whether two episodes of different faults may overlap without interfering. */
-export const mayOverlap = (
-  a: Pick<PlannedEpisode, 'fault' | 'plan'>,
-  b: Pick<PlannedEpisode, 'fault' | 'plan'>,
-  faults: ReadonlyMap<string, Fault>,
-): boolean => {
-  const first = faults.get(a.fault)!
-  const second = faults.get(b.fault)!
-  if (!couldOverlap(first, second)) return false
-  if (first.acts !== 'node' && second.acts !== 'node') return true
-  const hit = namedTargets(a.plan)
-  const others = namedTargets(b.plan)
-  // If a plan targets a role such as `leader`, the node is unknown before the run. It may be the stopped node, so
-  // forbid the overlap.
-  if (hit === undefined || others === undefined) return false
-  return !hit.some((name) => others.includes(name))
-}
-
-/** The nodes that a plan targets by name; undefined if it names none. */
-const namedTargets = (plan: Json): readonly string[] | undefined => {
-  if (typeof plan !== 'object' || plan === null || !('targets' in plan)) return undefined
-  const { targets } = plan
-  return Array.isArray(targets) ? targets.map(String) : undefined
-}

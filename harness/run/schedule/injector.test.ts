@@ -171,7 +171,10 @@ describe('episodes that replace each other', () => {
 describe('a fault that fails', () => {
   test('ends the run with its name, and everything else is healed', async () => {
     const { testRun, message } = await runSchedule(
-      [episode('cut', { at: 1, for: 20 }), episode('kill', { at: 4, name: 'second' })],
+      [
+        episode('cut', { at: 1, for: 20 }),
+        episode('kill', { when: { on: 'installed', episode: 0, plus: 3 }, name: 'second' }),
+      ],
       { faults: { kill: { holds: () => false } } },
     )
     expect(message).toBe('fault kill #2 (second) had no effect: not shown')
@@ -227,4 +230,47 @@ describe('a fault that fails', () => {
     })
     expect(heal.message).toBe('fault kill #1 did not heal: its heal timed out after 60 s')
   })
+})
+
+describe('a fault that misses beside another one', () => {
+  const plan = [episode('kill', { at: 1, for: 9 }), episode('pause', { at: 2 }), episode('cut', { at: 11 })]
+  const faults = { pause: { holds: (nth: number) => nth > 0 } }
+
+  test('is injected again after that one, for its whole length, and delays the next', async () => {
+    const { testRun, message, warnings, executed } = await runSchedule(plan, { faults })
+    expect(message).toBeUndefined()
+    expect(testRun.filter((line) => /injected|healed/.test(line)).slice(1, 5)).toEqual([
+      '10 healed kill#0',
+      '10 injected pause#1',
+      '12 healed pause#1',
+      '12 injected cut#2',
+    ])
+    expect(executed[1]).toMatchObject({ at: 10, for: 2 })
+    expect(warnings).toEqual(['fault pause #2 waits for the end of another fault: not shown'])
+  })
+
+  test('ends the run if it misses again', async () => {
+    const { message } = await runSchedule(plan, { faults: { pause: { holds: () => false } } })
+    expect(message).toBe('fault pause #2 had no effect: not shown')
+  })
+
+  test('is not repeated in a hunt', async () => {
+    const { testRun } = await runSchedule(plan, { faults, lenientFaults: true })
+    expect(testRun.filter((line) => line.includes('injected pause'))).toEqual([expect.stringMatching(/failed$/)])
+  })
+
+  test('does not wait for ever if that one misses too', async () => {
+    const { message, executed } = await runSchedule(plan, { faults: { ...faults, kill: faults.pause } })
+    expect([message, executed.map((one) => 'evidence' in one && one.evidence.held)]).toEqual([
+      undefined,
+      [true, true, true],
+    ])
+  })
+})
+
+test('a heal that fails beside another fault is repeated after that one', async () => {
+  const { testRun, message } = await runSchedule([episode('flag', { at: 1 }), episode('kill', { at: 2, for: 4 })], {
+    faults: { flag: { canHeal: (nowS) => nowS >= 6 } },
+  })
+  expect([message, testRun.at(-1)]).toEqual([undefined, '6 healed flag#0'])
 })

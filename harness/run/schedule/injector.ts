@@ -13,8 +13,10 @@ import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../
 import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf } from '../../base/errors.ts'
 import { containsPlaceholder, EVENT_PEER } from './aim.ts'
+import { isCommand } from './overlap.ts'
 import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
-import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts'
+import { groupReplacements } from './replacements.ts'
+import { findAwaitedEpisode, isBefore } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
 
 export interface InjectorOptions extends EpisodeRunnerOptions {
@@ -95,7 +97,7 @@ export class Injector {
     }
     either.addEventListener('abort', releasePassages)
     const results = await Promise.allSettled(
-      this.groupReplacements().map((chain) =>
+      groupReplacements(this.options.schedule, this.options.faults).map((chain) =>
         this.runGroup(chain, either).catch((error: unknown) => {
           failing.abort()
           throw error
@@ -124,7 +126,7 @@ export class Injector {
     const { schedule, lenientFaults, recorder } = this.options
     if (lenientFaults || signal.aborted) return undefined
     const late = [...schedule.episodes.keys()].filter(
-      (number) => !this.performer.hasBegun(number) && this.willBegin(number),
+      (number) => this.performer.isStandingBy(number) || (!this.performer.hasBegun(number) && this.willBegin(number)),
     )
     if (late.length === 0) return undefined
     if (schedule.calls === undefined) {
@@ -155,26 +157,6 @@ export class Injector {
     return this.performer.executedEpisodes()
   }
 
-  /** Groups episodes that replace each other without a heal in between. Every other episode forms its own group. */
-  private groupReplacements(): readonly (readonly number[])[] {
-    const { schedule, faults } = this.options
-    const { episodes } = schedule
-    const next = new Map<number, number>()
-    for (const [place, { fault: name, plan }] of episodes.entries()) {
-      const fault = faults.get(name)!
-      if (!fault.replaces && !fault.replacesFor?.(plan)) continue
-      const before = episodes.findIndex((_, other) => startsWhenPreviousEnds(place, other, episodes))
-      if (before !== -1) next.set(before, place)
-    }
-    const later = new Set(next.values())
-    const firsts = [...episodes.keys()].filter((place) => !later.has(place))
-    return firsts.map((first) => {
-      const chain = [first]
-      for (let place = next.get(first); place !== undefined; place = next.get(place)) chain.push(place)
-      return chain
-    })
-  }
-
   private async runGroup(chain: readonly number[], signal: AbortSignal): Promise<void> {
     const [first = 0] = chain
     try {
@@ -198,7 +180,8 @@ export class Injector {
     let failure: string | undefined
     for (const number of chain) {
       if (signal.aborted) break
-      const next = await performer.inject(number, this.events.get(number))
+      const isWanted = (): boolean => !signal.aborted && this.mayBeLate(number)
+      const next = await performer.inject(number, this.events.get(number), isWanted)
       if (active !== undefined) {
         performer.recordReplacement(active, next)
         this.ends[active.number]!.resolve()
@@ -223,6 +206,15 @@ export class Injector {
     } finally {
       if (failure !== undefined) this.reportFailure(failure, active?.mistake)
     }
+  }
+
+  /**
+   * Whether a fault that has missed may act later. A hunt deals it in another run instead, and a fault that is tied to
+   * an event or to calls would be worthless.
+   */
+  private mayBeLate(number: number): boolean {
+    const { lenientFaults, schedule } = this.options
+    return !lenientFaults && (schedule.calls ?? this.episode(number).when ?? this.episode(number).aim) === undefined
   }
 
   /** Lets the system's readiness check repair it, if no fault is active and another one follows. */
@@ -300,10 +292,11 @@ export class Injector {
     return (await processes?.state(name))?.state !== 'gone'
   }
 
-  /** Episodes that are planned to end before a time, s. */
+  /** Episodes that are planned to end before a time, s. No fault waits for a slow command. */
   private plannedBefore(time: number): readonly number[] {
-    return [...this.options.schedule.episodes].flatMap(({ at, for: length }, number) =>
-      at !== undefined && !isBefore(time, at + length) ? [number] : [],
+    const { schedule, faults } = this.options
+    return schedule.episodes.flatMap(({ at, for: length, fault }, number) =>
+      at !== undefined && !isBefore(time, at + length) && !isCommand(faults.get(fault)!) ? [number] : [],
     )
   }
 

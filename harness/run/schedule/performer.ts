@@ -4,45 +4,23 @@
  */
 
 import { isRecord } from '../../../checkers/core/js-values.ts'
-import { type Mistake, pickMistake } from '../../../checkers/core/mistakes.ts'
+import { type Mistake, pickMistake, withMistake } from '../../../checkers/core/mistakes.ts'
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { type Clock, milliseconds, sleep, withDeadline } from '../../base/clock.ts'
+import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Recorder } from '../../base/recorder.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { Fault, Injection } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import { containsPlaceholder, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
+import { Company } from './company.ts'
+import { DEADLINES_MS, revoke, StepTimeout, withFaultDeadline } from './deadlines.ts'
 import { findRecordedEffects } from './effects.ts'
+import { isCommand } from './overlap.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
-
-/** Default deadlines for each step of a fault, ms. */
-export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
-
-class StepTimeout extends EnvironmentError {}
-
-/** Runs a step of a fault. @throws EnvironmentError if it exceeds its deadline; the step is not stopped */
-const withFaultDeadline = <T>(
-  clock: Clock,
-  what: keyof typeof DEADLINES_MS,
-  work: () => Promise<T>,
-  ms: number = DEADLINES_MS[what],
-): Promise<T> => withDeadline(clock, ms, work, () => new StepTimeout(`its ${what} timed out after ${ms / 1000} s`))
-
-/**
- * Makes every later use of an episode's copy of the cluster throw. An injection that has timed out may still be
- * waiting, for example for a leader. If it acted after its heal, the fault would stay, and the system would get the
- * blame.
- */
-const revoke = (cluster: Cluster, reason: unknown): void => {
-  const get = (): never => {
-    throw reason
-  }
-  for (const name of Object.keys(cluster)) Object.defineProperty(cluster, name, { get })
-}
 
 export interface EpisodeRunnerOptions {
   readonly schedule: Schedule
@@ -75,6 +53,14 @@ export interface ActiveEpisode {
   readonly mistake?: Mistake
 }
 
+/** One try to inject an episode. The times are ns on the clock. */
+interface Attempt extends Pick<ActiveEpisode, 'startedAt' | 'injection' | 'evidence'> {
+  readonly installed?: number
+  readonly failure?: unknown
+}
+
+/** How long a step that is repeated waits for the system to become ready, ms. */
+const CALM_MS = 10_000
 /** How long to poll for evidence of an injection or heal, ms. */
 const EVIDENCE_MS = 5_000
 /** The least time for it with `isImpatient`, ms. */
@@ -88,6 +74,10 @@ export class EpisodeRunner {
   private readonly results = new Map<number, ExecutedEpisode>()
   /** The active episodes. One of them may prevent another episode from healing. */
   private readonly active = new Set<number>()
+  /** The episodes whose `heal` is running, such as one that adds a removed node again. */
+  private readonly undoing = new Set<number>()
+  private readonly company = new Company()
+  private readonly standingBy = new Set<number>()
   /** The plans of the episodes that have begun, without placeholders. */
   private readonly plans = new Map<number, Json>()
   private lastTargets: Promise<readonly string[]> = Promise.resolve([])
@@ -107,13 +97,21 @@ export class EpisodeRunner {
     return this.plans.has(number)
   }
 
+  /** Whether the episode has missed, and waits for its second try. */
+  isStandingBy(number: number): boolean {
+    return this.standingBy.has(number)
+  }
+
   isOver(number: number): boolean {
     return this.results.has(number)
   }
 
-  /** Injects an episode and verifies that it took effect. Never throws because of the fault. */
-  async inject(number: number, event?: FiredTrigger): Promise<ActiveEpisode> {
-    const { clock, recorder, random } = this.options
+  /**
+   * Injects an episode and verifies that it took effect. Never throws because of the fault.
+   * @param isWanted while it holds, a fault that has missed beside another one is injected again, alone
+   */
+  async inject(number: number, event?: FiredTrigger, isWanted?: () => boolean): Promise<ActiveEpisode> {
+    const { clock, recorder } = this.options
     const { fault: name, plan: planned, aim } = this.episode(number)
     // The last fault may still wait for its leader.
     const last = containsPlaceholder(planned, LAST_TARGETS) ? await this.lastTargets : undefined
@@ -121,38 +119,22 @@ export class EpisodeRunner {
     const plan = event === undefined ? placed : fillEventNodes(placed, event)
     this.plans.set(number, plan)
     const fault = this.options.faults.get(name)!
-    const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
     recorder.recordFault(name, 'invoke', {
       phase: 'inject',
       episode: number,
       planned: plan,
       ...omitUndefined({ harm: fault.harm, effects: findRecordedEffects(name, fault, plan) }),
     })
-    const startedAt = clock.now()
-    this.active.add(number)
-    let injection: Injection | undefined
-    let installed: number | undefined
-    let evidence: Evidence
-    let failure: unknown
-    try {
-      if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
-      const deadlineMs =
-        (fault.deadlineMs?.(cluster) ?? DEADLINES_MS.injection) + (cluster.processes?.declaredGraceMs ?? 0)
-      const inject = () => fault.inject(cluster, plan)
-      const injecting = withFaultDeadline(clock, 'injection', inject, deadlineMs)
-      this.lastTargets = injecting.then(
-        ({ targets }) => targets,
-        () => [],
-      )
-      const injected = await injecting
-      injection = injected
-      installed = clock.now()
-      evidence = await this.pollEvidence(() => fault.observe(cluster, injected), this.findPatienceMs(number))
-    } catch (error) {
-      if (error instanceof StepTimeout && injection === undefined) revoke(cluster, error)
-      failure = error
-      evidence = { held: false, summary: messageOf(error) }
+    if (!isCommand(fault)) this.company.enter(number)
+    let attempt = await this.attempt(number, plan, last)
+    if (!attempt.evidence.held && this.company.hasMetOthers(number) && isWanted?.()) {
+      this.standingBy.add(number)
+      await this.standBy(number, attempt.evidence)
+      if (isWanted()) attempt = await this.attempt(number, plan, last)
+      this.standingBy.delete(number)
     }
+    const { startedAt, injection, installed, failure } = attempt
+    let { evidence } = attempt
     if (aim !== undefined && event !== undefined) {
       const summary = `aimed at: ${describeFiredTrigger(aim, event)}; ${evidence.summary}`
       evidence = { ...evidence, summary }
@@ -167,6 +149,70 @@ export class EpisodeRunner {
       evidence.held ? undefined : 'had no effect',
     )
     return { number, startedAt, ...omitUndefined({ injection, event }), installMs, evidence, ...pickMistake(failure) }
+  }
+
+  /** @param last the nodes for the plan's `$last`, if it has that */
+  private async attempt(number: number, plan: Json, last: readonly string[] | undefined): Promise<Attempt> {
+    const { clock, random, faults } = this.options
+    const fault = faults.get(this.episode(number).fault)!
+    const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
+    const found: Omit<Attempt, 'evidence'> = { startedAt: clock.now() }
+    this.active.add(number)
+    try {
+      if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
+      const deadlineMs =
+        (fault.deadlineMs?.(cluster) ?? DEADLINES_MS.injection) + (cluster.processes?.declaredGraceMs ?? 0)
+      const inject = () => fault.inject(cluster, plan)
+      const injecting = withFaultDeadline(clock, 'injection', inject, deadlineMs)
+      if (!isCommand(fault))
+        this.lastTargets = injecting.then(
+          ({ targets }) => targets,
+          () => [],
+        )
+      const injection = await injecting
+      Object.assign(found, { injection, installed: clock.now() })
+      const evidence = await this.pollEvidence(() => fault.observe(cluster, injection), this.findPatienceMs(number))
+      return { ...found, evidence }
+    } catch (failure) {
+      if (failure instanceof StepTimeout && found.injection === undefined) revoke(cluster, failure)
+      return { ...found, failure, evidence: { held: false, summary: messageOf(failure) } }
+    }
+  }
+
+  /** Undoes a fault that has missed, and waits until the other faults have ended and the system has recovered. */
+  private async standBy(number: number, { summary }: Evidence): Promise<void> {
+    const message = `${this.formatName(number)} waits for the end of another fault: ${summary}`
+    this.options.recorder.recordObservation({ kind: 'warning', message })
+    this.active.delete(number)
+    // The heal at the end of the episode reports a failure.
+    await this.undo(number, true).catch(() => {})
+    await this.awaitCalm(number)
+  }
+
+  private async awaitCalm(number: number): Promise<void> {
+    await this.company.awaitSolitude(number)
+    await this.options.cluster.awaitReady?.(CALM_MS, new AbortController().signal).catch(() => {})
+  }
+
+  /** Calls a fault's `heal`. It may need a node that another fault has taken, and is then repeated after that one. */
+  private async undo(number: number, othersWillEnd: boolean): Promise<void> {
+    const { cluster, clock, faults } = this.options
+    const fault = faults.get(this.episode(number).fault)!
+    const heal = async (): Promise<void> => {
+      this.undoing.add(number)
+      try {
+        await withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster))
+      } finally {
+        this.undoing.delete(number)
+      }
+    }
+    try {
+      await heal()
+    } catch (error) {
+      if (!othersWillEnd || error instanceof StepTimeout || !this.company.hasMetOthers(number)) throw error
+      await this.awaitCalm(number)
+      await heal()
+    }
   }
 
   /** The fault's optional warning about an episode that is about to end. */
@@ -207,8 +253,9 @@ export class EpisodeRunner {
     this.active.delete(number)
     let undone: number | undefined
     let evidence: Evidence
+    let failure: unknown
     try {
-      await withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster))
+      await this.undo(number, othersWillEnd)
       undone = clock.now()
       evidence =
         injection === undefined
@@ -216,14 +263,14 @@ export class EpisodeRunner {
           : await this.pollEvidence(
               () => fault.healed(cluster, injection),
               EVIDENCE_MS,
-              () => othersWillEnd && this.active.size > 0,
+              () => othersWillEnd && this.active.size + this.undoing.size > 0,
             )
     } catch (error) {
+      failure = error
       evidence = { held: false, summary: messageOf(error) }
     }
     this.recordEnd(active, begun, undone ?? clock.now(), evidence)
-    if (!evidence.held)
-      throw new EnvironmentError(`${this.formatName(number)} did not heal: ${evidence.summary}`, 'fault-not-healed')
+    if (!evidence.held) throw explainFailedHeal(this.formatName(number), evidence.summary, failure)
     return evidence
   }
 
@@ -263,6 +310,7 @@ export class EpisodeRunner {
     const { targets, done } = injection
     const planned = this.episode(number)
     const { fault } = planned
+    this.company.leave(number)
     const healMs = toMs(undone - begun)
     const observeMs = toMs(Math.max(0, clock.now() - undone))
     recorder.recordFault(
@@ -327,6 +375,9 @@ const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Js
   return parsed.success ? parsed.data : plan
 }
 
+const explainFailedHeal = (name: string, why: string, cause: unknown): EnvironmentError =>
+  withMistake(new EnvironmentError(`${name} did not heal: ${why}`, 'fault-not-healed'), pickMistake(cause).mistake)
+
 const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
 
 /** Heals every fault on a cluster, whether it was injected or not. @throws the first failure, after trying all */
@@ -335,7 +386,7 @@ export const healAll = async (faults: ReadonlyMap<string, Fault>, cluster: Clust
     [...faults].map(([name, fault]) =>
       withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster)).catch(
         (error: unknown) => {
-          throw new EnvironmentError(`fault ${name} did not heal: ${messageOf(error)}`, 'fault-not-healed')
+          throw explainFailedHeal(`fault ${name}`, messageOf(error), error)
         },
       ),
     ),

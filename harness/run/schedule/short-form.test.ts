@@ -31,6 +31,7 @@ test.each<[string, object]>([
   ['bandwidth:api:256', { kbitS: 256 }],
   ['partition:mail-worker-1-db', { shape: 'link', from: 'mail-worker-1', to: 'db', way: 'both' }],
   ['partition:db-to-api', { shape: 'link', from: 'db', to: 'api', way: 'one' }],
+  ['partition:shape=random-halves', { shape: 'random-halves' }],
   ['partition:api', { shape: 'isolate', targets: 'api' }],
   ['partition:db', { shape: 'halves', left: ['db'], right: ['api', 'mail-worker-1', 'mail-worker-2'] }],
   ['partition:clients-api', { shape: 'clients', targets: ['api'] }],

@@ -3,6 +3,7 @@
  * `loss:percent=30`. `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is
  * the fault's main one.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { fieldsOf } from '../../../checkers/core/js-values.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
@@ -112,7 +113,7 @@ export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], t
     const drawn = Object.entries(fieldsOf(fault.plan(...draws)) as Fields)
     const isOfPlace = ([field]: readonly [string, Json]) => PLACE_FIELDS.includes(field)
     const given = {
-      ...(where || Object.fromEntries(drawn.filter(isOfPlace))),
+      ...(where || Object.fromEntries(settings.some(isOfPlace) ? [] : drawn.filter(isOfPlace))),
       ...Object.fromEntries(settings),
     }
     const issues = fault.schema.safeParse(given).error?.issues ?? []
@@ -123,7 +124,14 @@ export const applyShortForm = (choice: FaultChoice, faults: Catalog['faults'], t
   }
   // Report a wrong form now, even if the schedule never uses it.
   plan(topology, random(0), 0)
-  return { ...fault, plan }
+  // A schedule may move a fault to the nodes of another one, but not away from the place that the user has named.
+  const isInPlace = (planned: Json): boolean =>
+    Object.entries(where || {}).every(([field, value]) => isDeepStrictEqual(fieldsOf(planned)[field], value))
+  return {
+    ...fault,
+    plan,
+    refuses: (planned, cluster) => (isInPlace(planned) ? fault.refuses?.(planned, cluster) : 'it has another place'),
+  }
 }
 
 /** The fields by which the plans of built-in faults say where they act. */

@@ -191,7 +191,7 @@ export const unknownTargets = (
 
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
 
-const namesLeader = (plan: Json): boolean =>
+export const namesLeader = (plan: Json): boolean =>
   typeof plan === 'object' && plan !== null ? Object.values(plan).some(namesLeader) : needsLeader(`${plan}`)
 
 /** Whether a schedule must know the leader. */

@@ -1,6 +1,7 @@
 /**
- * The rounds that a hunt can play. A round is an *opening*, which takes nodes away, and at most one more fault before,
- * during or after it. Rounds know no system. They are dealt like cards: none comes twice before all have come once.
+ * The rounds that have found the most bugs, and so get the most runs. `pairs.ts` has all the others. A round is an
+ * *opening*, which takes nodes away, and at most one more fault before, during or after it. Rounds know no system. They
+ * are dealt like cards: none comes twice before all have come once.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -24,7 +25,7 @@ export interface Round {
 const on = (role: NonNullable<Strike['role']>, weights: Record<string, number>, fields = {}): readonly Strike[] =>
   Object.entries(weights).map(([fault, weight]) => ({ fault, role, weight, fields }))
 
-const OPENINGS = [
+export const OPENINGS = [
   ...on('leader', { partition: 6, pause: 3, 'lose-unsynced': 1.5, kill: 1, stop: 1 }),
   ...[{ hold: true }, { shape: 'mute' }, { shape: 'deaf' }].flatMap((cut) => on('leader', { partition: 0.7 }, cut)),
   ...on('follower', { partition: 2, 'lose-unsynced': 1 }),
@@ -48,11 +49,14 @@ const SECONDS = {
   ],
 }
 
+/** How often a clock fault goes along with a round; default 1. A jump is two faults, because its heal jumps back. */
+export const SKEW_WEIGHTS: Readonly<Record<string, number>> = { 'clock-jump': 5 }
+
 const WAITS_FOR_DISK = ['syscall:hold', 'disk-slow', 'disk-stall']
 const CRASHES = ['kill', 'lose-unsynced']
 
-/** Two faults of one node mostly hide each other's evidence. But a node may crash while it waits for its disk. */
-export const mayActTogether = (first: Strike, later: Strike, faults: ReadonlyMap<string, Fault>): boolean => {
+/** Whether a round of these tables lets its faults overlap: for broken links, or for a crash at a waiting disk. */
+export const favoursOverlap = (first: Strike, later: Strike, faults: ReadonlyMap<string, Fault>): boolean => {
   if (first.fault === later.fault) return false
   if ([first, later].some(({ fault }) => faults.get(fault)!.acts === 'links')) return true
   // A stalled disk is flushed, so a power failure could lose no more than a kill.
@@ -68,15 +72,15 @@ export const listRounds = (faults: ReadonlyMap<string, Fault>, isPossible: (stri
     SECONDS[moment].filter(isPossible).flatMap((second) => {
       const fits = (opening: Strike): boolean =>
         moment === 'during'
-          ? mayActTogether(opening, second, faults) && opening.role !== 'all'
-          : !WAITS_FOR_DISK.includes(second.fault) || mayActTogether(second, opening, faults)
+          ? favoursOverlap(opening, second, faults) && opening.role !== 'all'
+          : !WAITS_FOR_DISK.includes(second.fault) || favoursOverlap(second, opening, faults)
       return openings.filter(fits).map((opening) => ({ opening, second: { ...second, moment } }))
     }),
   )
   return [...[...openings, ...singles.filter(isPossible)].map((opening) => ({ opening })), ...pairs]
 }
 
-const nameStrike = ({ fault, role, fields = {} }: Strike): string =>
+export const nameStrike = ({ fault, role, fields = {} }: Strike): string =>
   [fault, ...Object.values(fields), 'on', role ?? 'any'].join(' ')
 
 /** The names under which a round, its opening and its second fault are counted. */

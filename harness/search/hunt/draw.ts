@@ -24,7 +24,8 @@ import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/ch
 import { planRun } from '../../run/plan.ts'
 import type { ParsedParameters } from '../../run/request.ts'
 import { faultNames } from '../../run/schedule/built-in.ts'
-import { generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
+import { generateCommands, generateSchedule, hasPossiblePlan } from '../../run/schedule/generate.ts'
+import { isCommand } from '../../run/schedule/overlap.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { choosePolicy } from '../policy/choose.ts'
 import { pickWeighted } from './patterns.ts'
@@ -140,10 +141,18 @@ const drawFaults = (
   const kind = pickWeighted(kinds, (one) => SCHEDULE_KINDS[one], chance.fork('weather'))
   if (kind === 'turns') return { schedule: generateSchedule(describe(faults)), lenientFaults: false }
   const areFaultsEven = chance.fork('weights').int(0, 1) === 1
-  const request = { ...describe(hunt.faults ? faults : possibleFaults(hunt, system, catalog)), kind, areFaultsEven }
+  const [others, commands] = splitCommands(hunt.faults ? faults : possibleFaults(hunt, system, catalog), catalog)
+  const request = { ...describe(others), kind, areFaultsEven }
   const aimed = chance.fork('aim').float() < AIMED_SHARE && generateEventSchedule(request)
+  const { episodes } = aimed || generateHuntSchedule(request)
   // Overlapping faults may cancel each other.
-  return { schedule: aimed || generateHuntSchedule(request), lenientFaults: true }
+  return { schedule: { episodes: [...episodes, ...generateCommands(describe(commands))] }, lenientFaults: true }
+}
+
+/** Returns the faults that take turns, and the operator's commands. */
+const splitCommands = (names: readonly string[], { faults }: Catalog): readonly [string[], string[]] => {
+  const commands = names.filter((name) => isCommand(faults.get(name) ?? {}))
+  return [names.filter((name) => !commands.includes(name)), commands]
 }
 
 /** Drops what this host cannot inject. Outages of a lone node get shorter, because it then does nothing. */
@@ -171,7 +180,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
   const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
   const workloads =
     supported.length > 0 ? supported : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
-  const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
+  const [faults, commands] = splitCommands(hunt.faults ?? possibleFaults(hunt, system, catalog), catalog)
   // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
   const usual = isQuick(hunt.backend) ? system.sizes.allowed : [system.sizes.default]
   const sizes = hunt.nodes === undefined ? usual : [hunt.nodes]
@@ -188,7 +197,8 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog) => {
         ? fc.constant<string[]>([])
         : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
   })
-  const drawn = drawOne(configuration, seed)
+  const chosen = drawOne(configuration, seed)
+  const drawn = { ...chosen, faults: [...chosen.faults, ...commands] }
   if (!choosePolicy(hunt, catalog).spreadsClients) return drawn
   return { ...drawn, placement: 'spread' as const, concurrency: Math.max(drawn.concurrency, drawn.nodes) }
 }

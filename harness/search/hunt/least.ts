@@ -16,6 +16,7 @@ import { isQuick } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { faultNames } from '../../run/schedule/built-in.ts'
 import { findEffects } from '../../run/schedule/effects.ts'
+import { isCommand } from '../../run/schedule/overlap.ts'
 import type { SweepCoverage } from '../loop/levels.ts'
 import type { Level } from '../sweep/agenda.ts'
 import type { Sweep } from '../sweep/sweep.ts'
@@ -27,7 +28,7 @@ import type { ChosenRun } from './scheduler.ts'
 /** Level 0 asks only that the usual faults hit the system. */
 export type HuntLevel = 0 | Level
 
-/** Besides these, any one fault of the clocks is usual. */
+/** Besides these, any one fault of the clocks is usual, and each command of the system's operator. */
 const USUAL_FAULTS = [faultNames.partition, faultNames.kill, faultNames.pause]
 /** The hunt gives up on the missing faults after this many full runs in a row without one of them. */
 const PATIENCE = { planned: 6, drawn: 50 }
@@ -216,6 +217,7 @@ export class LeastSearch {
     return [
       ...USUAL_FAULTS.filter((name) => names.includes(name)).map((name) => [name]),
       ...(clocks[0] ? [clocks] : []),
+      ...possible.flatMap(([name, fault]) => (isCommand(fault) ? [[name]] : [])),
     ]
   }
 

@@ -1,5 +1,5 @@
 /** What a hunt learns about a program, and the rounds that it plans from that. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { backends } from '../../backends/index.ts'
 import type { Recording } from '../../plugin/recording.ts'
@@ -8,6 +8,7 @@ import { loadSystem } from '../../targets/resolve.ts'
 import { chooseRuns } from '../../testing/chosen-runs.ts'
 import { findAbilities } from '../loop/abilities.ts'
 import type { Hunt } from './draw.ts'
+import { PairDealer } from './pairs.ts'
 import { createChooser } from './strategies.ts'
 
 const target = await loadSystem({
@@ -76,6 +77,9 @@ test.each([
   ['none', 1],
   ['reorder', 6],
 ])('if the fault %s never takes effect, a round with reorder is played %i times', (missing, times) => {
+  // Pairs would bring further rounds with it.
+  const withoutPairs = vi.spyOn(PairDealer.prototype, 'choose').mockReturnValue(undefined)
+  onTestFinished(() => withoutPairs.mockRestore())
   const { runs } = plan({ leaderChanges: 1, missing }, 50, {
     faults: ['reorder', 'partition', 'pause', 'kill'],
     abilities: [...hunt.abilities!, 'processes'],

@@ -1,17 +1,20 @@
-/** Runs that play one round after another (`deck.ts`). Most bugs of replicated systems lie in a failover. */
+/** Runs that play one round after another (`deck.ts`, `pairs.ts`). Most bugs of replicas lie in a failover. */
 
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
+import type { Fault } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import { planRun } from '../../run/plan.ts'
 import { builtIn } from '../../run/schedule/built-in.ts'
+import { changesMembers, destroysData, isCommand } from '../../run/schedule/overlap.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import { listRounds, nameRound, type Round } from './deck.ts'
+import { listRounds, nameRound, type Round, SKEW_WEIGHTS } from './deck.ts'
 import { buildHuntTopology, drawRun, findPlannableFaults, hasPerformanceGoals, possibleFaults } from './draw.ts'
 import { findLeast } from './find-least.ts'
 import type { Knowledge } from './knowledge.ts'
+import { namePair, PairDealer } from './pairs.ts'
 import { RoundSchedule, type RoundsRequest } from './round-schedule.ts'
 import type { ChosenRun, Seeds } from './scheduler.ts'
 import { findLightOptions, type Variety } from './variety.ts'
@@ -32,9 +35,24 @@ const PATIENT_RUNS = [0, 4, 12]
 /** This many runs continue from one snapshot. Then another seed brings other calls. */
 const RUNS_PER_SEED = 10
 
+/** How often a fault is the subject of a pair: the user's `own`, one that is named or changes members, or another. */
+const SUBJECT_WEIGHTS = { own: 36, wanted: 12, other: 1 }
+/** The runs of pairs for each run of the deck, by the heaviest subject. */
+const PAIR_SHARES = { own: 1, wanted: 0.4, other: 0.15 }
+/** Clocks are shifted in one run of this many. Commands are used in all the others. */
+const RUNS_PER_SKEW = 3
+
+type Dealt = { readonly name: string; readonly episodes: readonly number[] }
+
+/** After a loss of data, a further fault could destroy more than the system tolerates. */
+const endsRun = (fault: Fault): boolean => destroysData(fault) || fault.maxEpisodes !== undefined
+
+const withoutCommands = (faults: ReadonlyMap<string, Fault>) =>
+  new Map([...faults].filter(([, fault]) => !isCommand(fault)))
+
 export class RoundPlanner {
   isPossible = true
-  hasUntried = true
+  private readonly untried = { deck: true, pairs: false }
   private runs = 0
   private seed: number
 
@@ -48,6 +66,16 @@ export class RoundPlanner {
     this.seed = seeds.shared
   }
 
+  get hasUntried(): boolean {
+    return this.untried.deck || this.untried.pairs
+  }
+
+  private get hasReplicas(): boolean {
+    const { policy, hunt } = this.knowledge
+    // Two replicas are swept like an application, unless the user names the faults.
+    return Boolean(policy.seeksFailovers || (policy.needsUsualFaults && hunt.faults))
+  }
+
   /** @param due the faults that come first, each in a round of its own */
   next(due: readonly string[] = []): ChosenRun | string {
     const { knowledge, variety } = this
@@ -58,12 +86,16 @@ export class RoundPlanner {
     )
     const request = this.describeRun(nodes, random(this.seed).fork(`rounds ${this.runs}`))
     const schedule = new RoundSchedule(request)
-    const dealt = this.deal(schedule, request, nodes, new Set(due))
+    const isDue = due.some((name) => request.faults.has(name) && !isCommand(request.faults.get(name)!))
+    const pairs = isDue ? [] : this.dealPairs(schedule, request, nodes)
+    const dealt = pairs.length > 0 ? pairs : this.deal(schedule, request, nodes, new Set(due))
     if (nodes === variety.sizes[0]) {
+      const isNew = dealt.some(({ name }) => variety.count(name) === 1)
       this.isPossible = dealt.length > 0
-      this.hasUntried = dealt.some(({ name }) => variety.count(name) === 1)
+      this.untried[pairs.length > 0 ? 'pairs' : 'deck'] = isNew
     } else if (dealt.length === 0) return this.next()
     if (dealt.length === 0) return 'it needs other faults or longer runs'
+    schedule.addRiders(this.chooseRiders(request, due))
     const runsPerSeed = backends[knowledge.hunt.backend].recordsEvents ? RUNS_PER_SEED : 1
     if (this.runs > 0 && this.runs % runsPerSeed === 0) this.seed = this.seeds.takeNew()
     const mayEndEarly = this.isTimeLimitOpen && request.patienceS < request.timeLimitS
@@ -103,13 +135,13 @@ export class RoundPlanner {
   /** Adds rounds to the schedule until it is full, and counts them. */
   private deal(schedule: RoundSchedule, { faults, random }: RoundsRequest, nodes: number, due: Set<string>) {
     const { variety } = this
-    const deck = random.shuffle(listRounds(faults, (strike) => schedule.isPossible(strike)))
+    const deck = random.shuffle(listRounds(withoutCommands(faults), (strike) => schedule.isPossible(strike)))
     // Of the least tried rounds, the one whose opening is due comes first, and then the one whose second fault is.
     const rank = (round: Round): number => {
       const [tries = 0, openings = 0, seconds = 0] = nameRound(round, nodes).map((name) => variety.count(name))
       return 1e12 * tries + (1e6 * (openings + 1)) / round.opening.weight + (seconds + 1) / (round.second?.weight ?? 5)
     }
-    const dealt: { readonly name: string; readonly episodes: readonly number[] }[] = []
+    const dealt: Dealt[] = []
     while (deck.length > 0) {
       // Every third round is a fault that has not yet acted alone, as long as there is one.
       const singles = deck.filter((one) => !one.opening.role && variety.count(nameRound(one, nodes)[0]!) === 0)
@@ -125,11 +157,58 @@ export class RoundPlanner {
       const names = nameRound(round, nodes)
       variety.add(names)
       dealt.push({ name: names[0]!, episodes })
-      // After a loss of data, a further fault could destroy more than the system tolerates.
-      const { harm, maxEpisodes } = faults.get(round.opening.fault)!
-      if (harm === 'damages-data' || harm === 'deletes-data' || maxEpisodes) break
+      if (endsRun(faults.get(round.opening.fault)!)) break
     }
     return dealt
+  }
+
+  /** Like `deal`, for the pairs of any faults. Deals none if it is the turn of the deck. */
+  private dealPairs(schedule: RoundSchedule, request: RoundsRequest, nodes: number): readonly Dealt[] {
+    const { variety } = this
+    const faults = withoutCommands(request.faults)
+    const kinds = new Map([...faults.keys()].map((name) => [name, this.classify(name, nodes)]))
+    const share = Math.max(0, ...kinds.values().map((kind) => (kind ? PAIR_SHARES[kind] : 0)))
+    if (share === 0 || variety.take('deal', ['deck', 'pairs'], (from) => (from === 'deck' ? 1 : share)) === 'deck')
+      return []
+    const dealer = new PairDealer(faults, (strike) => schedule.canAim(strike), variety)
+    const subjects = new Set(
+      request.random.fork('subjects').shuffle([...faults.keys()].filter((one) => kinds.get(one))),
+    )
+    const chance = request.random.fork('pairs')
+    const dealt: Dealt[] = []
+    while (subjects.size > 0) {
+      const subject = variety.take('pair of', [...subjects], (name) => SUBJECT_WEIGHTS[kinds.get(name)!])
+      const pair = dealer.choose(subject, chance)
+      const episodes = pair ? schedule.addPair(pair) : []
+      if (pair === undefined || episodes.length === 0) {
+        if (pair !== undefined && dealt.length > 0) break
+        subjects.delete(subject)
+        continue
+      }
+      variety.add([namePair(pair)])
+      dealt.push({ name: namePair(pair), episodes })
+      if ([pair.first, pair.later].some(({ fault }) => endsRun(faults.get(fault)!))) break
+    }
+    return dealt
+  }
+
+  /** Undefined if the fault is only the partner of others. The sweep pairs the built-in faults of an application. */
+  private classify(name: string, nodes: number): keyof typeof SUBJECT_WEIGHTS | undefined {
+    const { hunt, catalog } = this.knowledge
+    const fault = catalog.faults.get(name)!
+    if (fault.origin !== undefined) return 'own'
+    if (!this.hasReplicas || nodes === 1) return undefined
+    return hunt.faults?.includes(name) || changesMembers(fault) ? 'wanted' : 'other'
+  }
+
+  /** The commands or clock faults that go along with the rounds of this run. */
+  private chooseRiders({ faults }: RoundsRequest, due: readonly string[]): readonly string[] {
+    const commands = [...faults.keys()].filter((name) => isCommand(faults.get(name)!))
+    const dueCommands = commands.filter((name) => due.includes(name))
+    if (dueCommands.length > 0) return dueCommands
+    const clocks = [...faults].filter(([, { acts }]) => acts === 'clock' && this.hasReplicas)
+    if (clocks.length === 0 || this.runs % RUNS_PER_SKEW !== 1) return commands
+    return clocks.flatMap(([name]) => Array<string>(SKEW_WEIGHTS[name] ?? 1).fill(name))
   }
 
   private plan(rounds: readonly PlannedEpisode[], request: RoundsRequest, nodes: number): RunRecord {

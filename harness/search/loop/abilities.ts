@@ -23,6 +23,7 @@ export const findAbilities = async (
   ofWorkers?: readonly string[],
 ): Promise<readonly string[]> => {
   const offered = backend.listAbilities(target)
+  if (target.hosts !== undefined) return offered
   if (target.source === undefined)
     return offered.filter((one) => faults !== undefined || USUAL_FOR_PROGRAMS.includes(one))
   const support = ofWorkers ? [] : ((await backend.probeAbilities?.({ hasServers: true, building })) ?? [])

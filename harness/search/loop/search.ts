@@ -97,12 +97,14 @@ export const applyExcuse = async (result: RunResult, excuse: SearchOptions['excu
 
 /**
  * Whether a lone replica may have gone wrong only for the lack of a peer. That can explain anything in a run without
- * faults, and a crash or a silence in any run. It does not excuse a wrong answer that only comes after a fault.
+ * faults, and a crash or a silence in any run. It does not excuse a wrong answer that only comes after a fault, a
+ * memory bug or a data race.
  */
 const mayLackPeer = ({ schedule }: RunRecord, { verdict: { outcome, anomalies, reasons } }: RunResult): boolean =>
   outcome === 'violation'
-    ? schedule.episodes.length === 0 ||
-      anomalies.some(({ checker, type }) => checker.startsWith('run-') || type === 'unreadable')
+    ? !anomalies.some(({ type }) => type === 'sanitizer-report' || type === 'data-race') &&
+      (schedule.episodes.length === 0 ||
+        anomalies.some(({ checker, type }) => checker.startsWith('run-') || type === 'unreadable'))
     : outcome === 'error' || reasons.some(isSuspicious)
 
 const dismiss = (result: RunResult): RunResult => {

@@ -64,6 +64,10 @@ describe('code named in an untrusted run or finding', () => {
       { userSystem: { compose: ['c.yml'], services: ['a'], client: 'redis' } },
       '--compose c.yml --service a --client redis',
     ],
+    [
+      { userSystem: { system: 'etcd', hosts: ['a'], ports: ['1'] }, backend: 'hosts' },
+      '--system etcd --hosts a --ports 1',
+    ],
     [image, '--image evil:1'],
     [{ ...image, system: 'etcd', backend: 'virtual-time', options: {} }, '--image evil:1 --backend virtual-time'],
     [commands, '--workload commands'],

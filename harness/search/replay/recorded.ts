@@ -115,8 +115,10 @@ export const loadRecordedRun = async (
   const code = { ...source.code, ...found.spec, ...omitUndefined({ workload }) }
   const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
-  // Early findings name no backend.
-  const backend = request.backend ?? (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
+  // Early findings name no backend, and hosts imply theirs.
+  const backend =
+    (found.hosts ? undefined : request.backend) ??
+    (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
   const run = planCalls(
     {
       ...request,
