@@ -11,6 +11,7 @@ import { stream, transactionOptions, transactionSettings, transactions } from '.
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { chooseIsolationLevel } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'transactions that append to lists: which isolation level does the system keep?',
@@ -19,7 +20,7 @@ export default defineWorkload({
   promises: promiseLevelsByWorkload.transactions,
   options: { ...transactionOptions, settle: settleTimeOption },
   plan(context) {
-    const { random, options, level } = context
+    const { random, options } = context
     return withFinalReads(context, {
       generator: transactions<ListAppendOperation>(
         stream(random.fork('list-append').seed),
@@ -30,7 +31,7 @@ export default defineWorkload({
         },
       ),
       checkers: {
-        'list-append': createListAppendChecker(level),
+        'list-append': createListAppendChecker(chooseIsolationLevel(context)),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

@@ -30,7 +30,7 @@ export default defineWorkload({
     },
     settle: settleTimeOption,
   },
-  plan({ random, options, level }) {
+  plan({ random, options, level, claimed }) {
     const operations = (key: number) =>
       iterateRandomly<number, ReadWriteCall>(stream(random.fork(`key ${key}`).seed), 1, (rng, nextValue) =>
         rng.int(0, 2) === 0
@@ -43,7 +43,7 @@ export default defineWorkload({
       ),
       ...planFinalReads<ReadWriteCall>(level, options.settle),
       checkers: {
-        ...selectRegisterCheckers(level, register as Model),
+        ...selectRegisterCheckers({ level, claimed }, register as Model),
         stats: createStatsChecker({ needs: ['read', 'write'] }),
       },
     }

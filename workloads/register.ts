@@ -50,8 +50,7 @@ export const registerOptions = {
   settle: settleTimeOption,
   'stale-ms': {
     type: 'integer',
-    summary:
-      'for promises below linearizable: how long after an overwrite a read may return the old value; 0: no limit',
+    summary: 'adds bounded staleness to another promise: how long a read may return an overwritten value; 0: no limit',
     unit: 'ms',
     min: 0,
     max: 600_000,
@@ -65,7 +64,7 @@ export const registerOptions = {
  */
 const FIRST_CALLS = ['write', 'cas', 'read', 'old-cas'] as const
 
-const planRegisters = ({ random, options, level }: Context): Plan<RegisterCall> => {
+const planRegisters = ({ random, options, level, claimed }: Context): Plan<RegisterCall> => {
   const unique = options.values !== 'few'
   const milliseconds = options['stale-ms']
   const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
@@ -86,8 +85,9 @@ const planRegisters = ({ random, options, level }: Context): Plan<RegisterCall> 
     generator,
     ...planFinalReads<RegisterCall>(level, options.settle),
     checkers: {
-      ...selectRegisterCheckers(level, casRegister as Model),
-      ...(milliseconds > 0 && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
+      ...selectRegisterCheckers({ level, claimed }, casRegister as Model),
+      ...(milliseconds > 0 &&
+        level !== 'bounded-staleness' && { 'bounded-staleness': boundedStaleness({ milliseconds }) }),
       stats: createStatsChecker({ needs: ['read', 'write', 'cas'] }),
     },
   }

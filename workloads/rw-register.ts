@@ -12,6 +12,7 @@ import { stream, transactionOptions, transactionSettings, transactions } from '.
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
+import { chooseIsolationLevel } from './shared/transactions.ts'
 
 export default defineWorkload({
   summary: 'transactions that read and write registers: which isolation level does the system keep?',
@@ -29,7 +30,7 @@ export default defineWorkload({
     settle: settleTimeOption,
   },
   plan(context) {
-    const { random, options, level } = context
+    const { random, options } = context
     const known = versionOrderSources.filter((source) => source === options['version-order'])
     return withFinalReads(context, {
       generator: transactions<RwRegisterOperation>(
@@ -41,7 +42,7 @@ export default defineWorkload({
         },
       ),
       checkers: {
-        'rw-register': createRwRegisterChecker(level, known),
+        'rw-register': createRwRegisterChecker(chooseIsolationLevel(context), known),
         stats: createStatsChecker({ needs: ['txn'] }),
       },
     })

@@ -1,6 +1,6 @@
 /**
  * Sessions on a few registers, for systems that serve reads from replicas. Checks the session guarantees (Terry et al.
- * 1994) that the system's promise implies, and always checks that the replicas converge.
+ * 1994) that the system's promise implies, and always checks that writes reach all replicas.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -49,7 +49,7 @@ export default defineWorkload({
     },
     settle: gracePeriodOption,
   },
-  plan: ({ random, options, level }) => ({
+  plan: ({ random, options, level, claimed }) => ({
     generator: iterateRandomly<number, ReadWriteCall>(stream(random.seed), 1, (rng, nth) => {
       const key = Math.floor(nth / options['ops-per-key']) + rng.int(1, options.keys)
       return [rng.int(0, 2) === 0 ? { f: 'write', key, value: nth } : { f: 'read', key, value: null }, nth + 1]
@@ -57,7 +57,7 @@ export default defineWorkload({
     ...planFinalReads<ReadWriteCall>(level, options.settle),
     checkers: {
       ...sessionCheckers(level),
-      ...selectRegisterCheckers(level, register as Model),
+      ...selectRegisterCheckers({ level, claimed }, register as Model),
       stats: createStatsChecker({ needs: ['read', 'write'] }),
     },
   }),

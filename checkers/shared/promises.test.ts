@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest'
-import { consistencyModels, findIsolationLevel, implies } from './promises.ts'
+import { levels } from '../weak-consistency/spectrum/levels.ts'
+import { isolationLevels } from './isolation-lattice.ts'
+import { consistencyModels, findIsolationLevel, implies, parseStalenessBound } from './promises.ts'
 
 test('linearizability implies every consistency model, and every model implies best-effort', () => {
   for (const promise of consistencyModels)
     expect([implies('linearizable', promise), implies(promise, 'best-effort')]).toEqual([true, true])
 })
 
-test('only two pairs of consistency models are equivalent', () => {
+test('only three pairs of consistency models are equivalent', () => {
   const pairs = consistencyModels.flatMap((one, at) =>
     consistencyModels
       .slice(at + 1)
@@ -16,6 +18,7 @@ test('only two pairs of consistency models are equivalent', () => {
   expect(pairs).toEqual([
     ['linearizable', 'strict-serializable'],
     ['sequential', 'strong-session-serializable'],
+    ['causal', 'causal-convergence'],
   ])
 })
 
@@ -26,4 +29,25 @@ test.each([
   ['eventual', undefined],
 ])('the strongest isolation level that %s implies is %s', (promise, level) => {
   expect(findIsolationLevel(promise)).toBe(level)
+})
+
+test('every isolation level and every level of --promise all is a promise', () => {
+  expect(consistencyModels).toEqual(expect.arrayContaining([...isolationLevels, ...levels.map(({ name }) => name)]))
+})
+
+test.each([
+  [':500ms', { milliseconds: 500 }],
+  [':1.5s', { milliseconds: 1500 }],
+  [':3-versions', { versions: 3 }],
+  [':5s:1-version', { milliseconds: 5000, versions: 1 }],
+  ...['', ':', ':500', ':0-versions', ':5x', ':-1s', ':2d', ':5s:', ':5s:6s'].map((text) => [text, undefined] as const),
+])('the bound of bounded-staleness%s is %j', (text, bound) => {
+  expect(parseStalenessBound(`bounded-staleness${text}`)).toEqual(bound)
+})
+
+test('a bound implies the wider bounds of its unit', () => {
+  const others = ['2s', '500ms', '9-versions'].map((bound) =>
+    implies('bounded-staleness:1s', `bounded-staleness:${bound}`),
+  )
+  expect(others).toEqual([true, false, false])
 })

@@ -8,9 +8,9 @@
  * as a read if it failed and reports the value. Its condition is not checked. O(n).
  */
 
-import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
+import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { NONE } from '../core/history/history.ts'
-import { show } from '../core/model.ts'
+import { type RegisterSettings, show } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { objectRules } from '../rules/registers.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
@@ -27,19 +27,20 @@ interface WrongRead {
   readonly newest: number
 }
 
-const check = withRules(
-  [objectRules['stale-read'], objectRules.phantom],
-  definePerKeyChecker('read-after-write', (history, meter) => {
-    const registers = toRegisterColumns(history, { initial: null, failedCas: 'observe', cas: true })
-    const { reads, readsAfterWrite, wrong } = findWrongReads(registers, meter)
-    return makeVerdict(
-      [wrong[0] && describeRead(registers, wrong[0])],
-      [],
-      { reads, wrongReads: wrong.length },
-      readsAfterWrite === 0 ? 'no read began after an acknowledged write' : undefined,
-    )
-  }),
-)
+export const createReadAfterWriteChecker = (settings: RegisterSettings): Checker =>
+  withRules(
+    [objectRules['stale-read'], objectRules.phantom],
+    definePerKeyChecker('read-after-write', (history, meter) => {
+      const registers = toRegisterColumns(history, settings)
+      const { reads, readsAfterWrite, wrong } = findWrongReads(registers, meter)
+      return makeVerdict(
+        [wrong[0] && describeRead(registers, wrong[0])],
+        [],
+        { reads, wrongReads: wrong.length },
+        readsAfterWrite === 0 ? 'no read began after an acknowledged write' : undefined,
+      )
+    }),
+  )
 
 const findWrongReads = (registers: RegisterColumns, meter: ResourceMeter) => {
   const { history, size, start, end, observed, installed, versions } = registers
@@ -70,9 +71,7 @@ const findWrongReads = (registers: RegisterColumns, meter: ResourceMeter) => {
       const last = newestAtStart[op]!
       if (last !== NONE) readsAfterWrite++
       const isExplained =
-        source === NONE
-          ? last === NONE && versions.value(observed[op]!) === null
-          : last === NONE || end[source]! > start[last]!
+        source === NONE ? last === NONE && observed[op]! < versions.keys : last === NONE || end[source]! > start[last]!
       if (!isExplained) wrong.push({ read: op, source, newest: last })
     }
   }
@@ -83,7 +82,7 @@ const describeRead = (registers: RegisterColumns, { read, source, newest }: Wron
   const { history, start, end, observed, installed, versions, process } = registers
   const value = versions.value(observed[read]!)
   const reading = `process ${process[read]} read ${show(value)} in a read that began at ${history.moment(start[read]!)}`
-  if (source === NONE && value !== null)
+  if (source === NONE && observed[read]! >= versions.keys)
     return makeAnomaly(history, 'phantom', `${reading}, but no client had written it`, [start[read]!])
   const replacement = versions.value(installed[newest]!)
   const overwriting = replacement === null ? 'deleted it' : `overwritten it with ${show(replacement)}`
@@ -94,5 +93,5 @@ const describeRead = (registers: RegisterColumns, { read, source, newest }: Wron
 
 export default {
   summary: 'no read of a register returns a value that was overwritten or deleted before it began',
-  check,
+  check: createReadAfterWriteChecker({ initial: null, failedCas: 'observe', cas: true }),
 } satisfies CheckerPlugin

@@ -2,6 +2,7 @@
 import type { Checker, Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { pluralize } from '../../checkers/shared/format.ts'
+import { dropBound } from '../../checkers/shared/promises.ts'
 import { withStepLimit } from '../../checkers/strong-consistency/sequential/decide-sequential.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import type { Workload } from '../plugin/workload.ts'
@@ -13,7 +14,7 @@ import type { Workload } from '../plugin/workload.ts'
 export const findLevel = ({ promises }: Pick<Workload, 'promises'>, promise: string): string | undefined =>
   promises === undefined
     ? promise
-    : Object.entries(promises).find(([, judged]) => judged.some((one) => one === promise))?.[0]
+    : Object.entries(promises).find(([, judged]) => judged.some((one) => one === dropBound(promise)))?.[0]
 
 /**
  * Whether a workload can judge a promise.

@@ -3,16 +3,18 @@
  * promise.
  */
 
-import { consistencyModels } from '../../checkers/shared/promises.ts'
+import { dropBound } from '../../checkers/shared/promises.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { readDeclaredOptions } from '../base/options.ts'
-import { formatDidYouMean } from '../base/suggestion.ts'
 import { canJudge, findJudgedPromise } from '../judge/promise.ts'
+import { readPromise, suggestNearestPromise } from '../judge/read-promise.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { Claim, Promised, System } from '../plugin/system.ts'
 import type { Workload } from '../plugin/workload.ts'
+import { canMoveSessions, chooseSessions } from './sessions.ts'
 
 /** The settings that determine a run's promise, apart from the system. */
 export interface PromiseSettings {
@@ -20,25 +22,41 @@ export interface PromiseSettings {
   readonly options?: OptionTexts
   /** As `--promise`; absent: the system's own claim. */
   readonly promise?: string
+  readonly sessions?: Claim['sessions']
+}
+
+const requirePromise = (place: string, text: string): Claim['model'] => {
+  const read = readPromise(text)
+  if ('promise' in read) return read.promise
+  const isList = text === 'all' || text.includes(',')
+  throw new UsageError(
+    `${place} ${text}: ${isList ? 'a run has one promise; only "schism check" takes several' : read.problem}`,
+  )
+}
+
+const replacePromise = (claim: Claim<Promised>, promise: string | undefined): Claim<Promised> => {
+  if (promise === undefined) {
+    if (dropBound(claim.model) === 'bounded-staleness') requirePromise('claims: model', claim.model)
+    return claim
+  }
+  const model = requirePromise('--promise', promise)
+  const { withoutLoss: _, ...rest } = claim
+  return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
 }
 
 /** The promise of a run: the user's, or else the system's. @throws UsageError for an unknown promise */
 export const findClaim = (
   system: System,
   { client }: Workload,
-  { options = {}, promise }: PromiseSettings,
+  { options = {}, promise, sessions }: PromiseSettings,
 ): Claim<Promised> => {
   const claim = system.claims(readDeclaredOptions(system, options))[client]
   if (claim === undefined)
     throw new UsageError(
       `claims: the system has a client for the data type ${client}, but no claim: expected { ${client}: { model, says } }`,
     )
-  if (promise === undefined) return claim
-  const model = consistencyModels.find((one) => one === promise)
-  if (model === undefined)
-    throw new UsageError(`--promise ${promise}: unknown${formatDidYouMean(promise, consistencyModels)}`)
-  const { withoutLoss: _, ...rest } = claim
-  return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
+  const chosen = replacePromise(claim, promise)
+  return { ...chosen, ...omitUndefined({ sessions: chooseSessions(sessions, chosen) }) }
 }
 
 /** The workloads for which there is a client, regardless of the promise. */
@@ -56,7 +74,8 @@ export const supportedWorkloads = (
 ): readonly string[] =>
   listWorkloadsWithClient(system, catalog).filter((name) => {
     const workload = catalog.workloads.get(name)!
-    return canJudge(workload, findJudgedPromise(findClaim(system, workload, promising)))
+    const claim = findClaim(system, workload, promising)
+    return canJudge(workload, findJudgedPromise(claim)) && (claim.sessions !== 'moving' || canMoveSessions(workload))
   })
 
 /** The first supported workload for the first data type that the system lists. @throws UsageError if there is none */
@@ -95,20 +114,23 @@ export const requireWorkload = (
       `workload ${names.workload} needs a client for the data type ${workload.client}, which ${names.system} does not have. ` +
         `Workloads for ${names.system}: ${listWorkloadsWithClient(system, catalog).join(', ')}`,
     )
-  const promise = findJudgedPromise(findClaim(system, workload, promising))
-  if (canJudge(workload, promise)) return
+  const claim = findClaim(system, workload, promising)
+  const promise = findJudgedPromise(claim)
+  const isPossible = (one: Workload): boolean =>
+    canJudge(one, promise) && (claim.sessions !== 'moving' || canMoveSessions(one))
+  if (isPossible(workload)) return
   const own = supportedWorkloads(system, catalog, { ...promising, promise })
   const all = workload.client === 'program' ? catalog.programWorkloads : catalog.workloads
-  const others = [...all].flatMap(([name, other]) =>
-    other.promises !== undefined && canJudge(other, promise) ? [name] : [],
-  )
+  const others = [...all].flatMap(([name, other]) => (other.promises !== undefined && isPossible(other) ? [name] : []))
   const advice =
     own.length > 0
       ? `Workloads that can: ${own.join(', ')}`
       : `Workloads that can, with another client: ${others.join(', ')}`
-  const levels = Object.keys(workload.promises ?? {}).join(', ')
+  if (canJudge(workload, promise))
+    throw new UsageError(`workload ${names.workload} cannot move its sessions. ${advice}. Or use --sessions sticky`)
   throw new UsageError(
-    `workload ${names.workload} cannot judge the promise ${promise}. ${advice}. ` +
-      `Or set --promise to one that it judges: ${levels}`,
+    `workload ${names.workload} cannot judge the promise ${promise}. ` +
+      `${advice}. The operations of ${names.workload} do not show that guarantee` +
+      suggestNearestPromise(promise, (other) => canJudge(workload, other)),
   )
 }

@@ -3,7 +3,6 @@
 import { once } from 'node:events'
 import type { Call, Key } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
-import { chooseClientNode } from '../../results/contracts/run-parameters.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
@@ -20,6 +19,7 @@ import { staggerInBursts } from './generators/limits.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
 import type { Injector } from './schedule/injector.ts'
 import type { Triggers } from './schedule/triggers.ts'
+import { routeSessions } from './sessions.ts'
 
 export interface ClientsContext {
   readonly run: RunRecord
@@ -39,10 +39,16 @@ export interface ClientsContext {
  * @returns the rest of the workload's calls; undefined if it made none
  */
 export const runClients = async (context: ClientsContext): Promise<Generator | undefined> => {
-  const { calls } = context.run.schedule
-  if (calls === undefined) return runWorkload(context)
-  await (context.run.schedule.inTurn ? runInTurn : runScript)(context)
-  return undefined
+  const { run, clock, interpreter } = context
+  if (run.sessions === 'moving') interpreter.route = routeSessions(run, clock)
+  try {
+    if (run.schedule.calls === undefined) return await runWorkload(context)
+    await (run.schedule.inTurn ? runInTurn : runScript)(context)
+    return undefined
+  } finally {
+    // The final reads need a client on each node.
+    interpreter.route = undefined
+  }
 }
 
 /** Records the choices behind calls, malformed answers and the statements of operations as observations. */
@@ -130,8 +136,8 @@ const createGate = (context: ClientsContext): Gate | undefined => {
     idleUntil: (thread, now) => {
       // The final phase goes on with this generator, and needs all clients.
       if (signal.aborted) return 0
-      const node = serving[chooseClientNode(thread, run.placement, serving.length)]!
-      return Math.max(injector.idleUntil.get(node.name) ?? 0, bursts?.findOpening(thread, node.name, now) ?? 0)
+      const node = interpreter.findNode(thread)
+      return Math.max(injector.idleUntil.get(node) ?? 0, bursts?.findOpening(thread, node, now) ?? 0)
     },
     handleEvent: ({ type }, { time }) => {
       if (type === 'invoke') bursts?.noteCall(time)

@@ -228,3 +228,34 @@ describe('the node that served a call', () => {
     ])
   })
 })
+
+test('a moving session keeps its token at the next node, and ends when a read times out', async () => {
+  const clock = new Scheduler()
+  const events: HistoryEvent[] = []
+  const log: string[] = []
+  const interpreter = new Interpreter<Call>({
+    threads: 1,
+    clock,
+    safe: new Set(['read']),
+    timeoutMs: 100,
+    nodeOf: () => 'n1',
+    record: (event) => events[events.push({ ...event, index: events.length, time: 0 }) - 1]!,
+    open: async (_, session, node) => ({
+      invoke: async () => {
+        log.push(`${node} gets ${session.get('token')}`)
+        session.set('token', node)
+        return node === 'n3' ? new Promise(() => {}) : null
+      },
+      close: async () => void log.push(`${node} closes`),
+    }),
+  })
+  interpreter.route = () => ['n1', 'n2', 'n3', 'n1'][events.length / 2]!
+  await clock.run(interpreter.run(limit(4, repeat<Call>(read)), new AbortController().signal))
+  expect(log.join(', ')).toBe(
+    'n1 gets undefined, n1 closes, n2 gets n1, n2 closes, n3 gets n2, n3 closes, n1 gets undefined',
+  )
+  const completions = events
+    .filter(({ type }) => type !== 'invoke')
+    .map(({ process, type, node }) => `${process} ${type} ${node}`)
+  expect(completions).toEqual(['0 ok n1', '0 ok n2', '0 fail n3', '1 ok n1'])
+})

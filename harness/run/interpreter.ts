@@ -15,7 +15,7 @@ import type { Client, Session } from '../plugin/client.ts'
 import type { Context, Generator } from '../plugin/generator.ts'
 import { indeterminateOutcome, type Outcome, outcomeOfAnswer, outcomeOfError } from './outcomes.ts'
 import type { ShapeCheck } from './shapes.ts'
-import { type Connection, createEvent, type Thread } from './thread.ts'
+import { type Connection, createEvent, createThread, type Thread } from './thread.ts'
 
 export interface InterpreterOptions<C extends Call> {
   readonly threads: number
@@ -25,8 +25,8 @@ export interface InterpreterOptions<C extends Call> {
   readonly firstProcess?: number
   readonly clock: Clock
   /** Opens a client for a thread's process. `session` is the state that the process keeps across reconnects. */
-  readonly open: (thread: number, session: Session) => Promise<Client<C>>
-  /** The name of the node that a thread's clients connect to. */
+  readonly open: (thread: number, session: Session, node: string) => Promise<Client<C>>
+  /** The name of the node that a thread's clients connect to, unless the sessions move. */
   readonly nodeOf: (thread: number) => string
   /** Operations (`f`) without side effects: if one is indeterminate, it completes as `fail`. */
   readonly safe: ReadonlySet<string>
@@ -61,6 +61,9 @@ const SLOW_FACTOR = 5
 const BURST_NS = milliseconds(1)
 
 export class Interpreter<C extends Call> {
+  /** While this is set, sessions move: it names the node for the next call of a thread. */
+  route: ((thread: number) => string) | undefined
+  private readonly homes: readonly string[]
   private readonly threads: Thread<C>[]
   private readonly threadNumbers: readonly number[]
   private readonly free: number[]
@@ -92,23 +95,8 @@ export class Interpreter<C extends Call> {
     this.rules = { safe: new Set(options.safe), checkShape: options.checkShape }
     this.free = [...this.threadNumbers]
     this.threadOf = (process) => process % threads
-    this.threads = this.threadNumbers.map((number) => ({
-      number,
-      node: nodeOf(number),
-      process: firstProcess + number,
-      session: new Map(),
-      connection: undefined,
-      abort: new AbortController(),
-      call: undefined,
-      completion: undefined,
-      invocation: undefined,
-      malformed: undefined,
-      keepsClient: false,
-      sent: undefined,
-      callCount: 0,
-      deadline: 0,
-      cancelTimeout: undefined,
-    }))
+    this.homes = this.threadNumbers.map(nodeOf)
+    this.threads = this.homes.map((node, number) => createThread(number, node, firstProcess + number))
   }
 
   /**
@@ -169,11 +157,11 @@ export class Interpreter<C extends Call> {
 
   /** The names of the nodes that have clients. */
   get nodes(): readonly string[] {
-    return [...new Set(this.threads.map(({ node }) => node))]
+    return [...new Set(this.homes)]
   }
 
   findNode(thread: number): string {
-    return this.threads[thread]!.node
+    return this.route?.(thread) ?? this.homes[thread]!
   }
 
   async close(): Promise<void> {
@@ -222,7 +210,11 @@ export class Interpreter<C extends Call> {
     // Remove the thread from the free list. It is usually first in the list, because it has been idle longest.
     if (free[0] === thread.number) free.shift()
     else free.splice(free.indexOf(thread.number), 1)
+    const node = this.findNode(thread.number)
+    if (node !== thread.node) void this.closeClient(thread)
+    thread.node = node
     thread.call = call
+    thread.hasTimedOut = false
     thread.callCount++
     const earlier = thread.deadline
     thread.deadline = time + milliseconds(this.findTimeoutMs(call))
@@ -331,6 +323,7 @@ export class Interpreter<C extends Call> {
         return
       }
       const { abort, call } = thread
+      thread.hasTimedOut = true
       this.completeCall(thread, indeterminateOutcome(this.rules, call, formatTimeout(this.findTimeoutMs(call))))
       abort.abort()
     })
@@ -344,7 +337,7 @@ export class Interpreter<C extends Call> {
   private async open(thread: Thread<C>, turn: number): Promise<Client<C>> {
     let client: Client<C>
     try {
-      client = await this.options.open(thread.number, thread.session)
+      client = await this.options.open(thread.number, thread.session, thread.node)
     } catch (error) {
       this.endRunIfBroken(error)
       await sleep(this.options.clock, OPEN_BACKOFF_NS)
@@ -372,7 +365,8 @@ export class Interpreter<C extends Call> {
       const { type, error } = event
       // After an error the client may be broken, and after an indeterminate result its state is unknown.
       if (type === 'info' || (error !== undefined && !thread.keepsClient)) void this.closeClient(thread)
-      if (type === 'info') {
+      // A late answer to a read could replace the token of a moving session with an older one.
+      if (type === 'info' || (thread.hasTimedOut && this.route !== undefined)) {
         thread.process += this.threads.length
         thread.session = new Map()
       }

@@ -13,7 +13,8 @@ export interface Connection<C extends Call> {
 /** State of a thread. */
 export interface Thread<C extends Call> {
   readonly number: number
-  readonly node: string
+  /** The node of its client. */
+  node: string
   process: number
   session: Session
   connection: Connection<C> | undefined
@@ -29,6 +30,8 @@ export interface Thread<C extends Call> {
   invocation: HistoryEvent<C> | undefined
   malformed: string | undefined
   keepsClient: boolean
+  /** Whether the last call timed out, so that its client may still change the session. */
+  hasTimedOut: boolean
   /** The statements of the last call, if the client reports them. */
   sent: readonly string[] | undefined
   /** Counts calls, to detect clients that open only after their call has timed out. */
@@ -38,6 +41,25 @@ export interface Thread<C extends Call> {
   /** Cancels the timeout timer; undefined if none is set. */
   cancelTimeout: (() => void) | undefined
 }
+
+export const createThread = <C extends Call>(number: number, node: string, process: number): Thread<C> => ({
+  number,
+  node,
+  process,
+  session: new Map(),
+  connection: undefined,
+  abort: new AbortController(),
+  call: undefined,
+  completion: undefined,
+  invocation: undefined,
+  malformed: undefined,
+  keepsClient: false,
+  hasTimedOut: false,
+  sent: undefined,
+  callCount: 0,
+  deadline: 0,
+  cancelTimeout: undefined,
+})
 
 /**
  * Creates an event for a call. Lists each field, because copying with a spread costs more than the rest of recording,

@@ -125,3 +125,18 @@ describe('the REST client', () => {
     await client.close()
   })
 })
+
+test('the next client of a session sends the token of the last answer', async () => {
+  const tokens: unknown[] = []
+  const target = await targetOf((request, response) => {
+    tokens.push(request.headers['session-token'])
+    response.writeHead(404, { 'Session-Token': `n1=${tokens.length}` }).end()
+  })
+  const session = new Map()
+  for (const own of [session, session, new Map(), session]) {
+    const client = await http.clients.register({ ...target, session: own })
+    await client.invoke({ f: 'read', key: 1, value: null }, never)
+    await client.close()
+  }
+  expect(tokens).toEqual([undefined, 'n1=1', undefined, 'n1=2'])
+})

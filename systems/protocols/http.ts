@@ -9,7 +9,8 @@
  *   GET  /leader                   200 and true, if this server leads; only with --ask-leader
  *
  * A status of 4xx, except 408 (time-out), means that the operation did not happen. After all other errors it may have
- * happened. To prefix all paths, write the prefix after a colon: `http:/api/v1`.
+ * happened. To prefix all paths, write the prefix after a colon: `http:/api/v1`. If an answer has the header
+ * `Session-Token`, the later requests of that session send it back, also to other nodes.
  */
 import {
   BrokenClient,
@@ -37,7 +38,24 @@ const MAX_QUOTED_CHARS = 200
 
 type Answer = Awaited<ReturnType<HttpConnection['request']>>
 
-const connect = ({ node }: Target): HttpConnection => new HttpConnection(node.endpoint(0))
+const TOKEN = 'session-token'
+
+class SessionConnection extends HttpConnection {
+  constructor(private readonly target: Target) {
+    super(target.node.endpoint(0))
+  }
+
+  override async send(request: Parameters<HttpConnection['send']>[0]): Promise<Answer> {
+    const { session } = this.target
+    const token = session?.get(TOKEN) as string | undefined
+    const headers = { ...(request.headers as Record<string, string>), [TOKEN]: token }
+    const answer = await super.send(token === undefined ? request : { ...request, headers })
+    if (typeof answer.headers[TOKEN] === 'string') session?.set(TOKEN, answer.headers[TOKEN])
+    return answer
+  }
+}
+
+const connect = (target: Target): HttpConnection => new SessionConnection(target)
 
 const prefixOf = ({ argument, namespace = 'schism' }: Target): string =>
   argument.replace(/\/+$/, '').replace('{run}', namespace)

@@ -58,19 +58,25 @@ export const requiredValueSchema = z.unknown().refine((value) => value !== undef
  */
 export const defineProgramClient =
   <C extends Call>(createClient: () => (call: C, ask: SendRequest) => Promise<unknown>): OpenClient =>
-  async ({ cluster, node, timeoutMs = 5000 }): Promise<Client> => {
+  async ({ cluster, node, timeoutMs = 5000, session }): Promise<Client> => {
     const conversation = await cluster.messages!.open(node.name)
     const perform = createClient()
+    const withToken = (body: Body): Body =>
+      session?.has(TOKEN) ? { ...body, [TOKEN]: session.get(TOKEN) as string } : body
     return {
       invoke: (call, signal) =>
         perform(call as C, async (body, schema) => {
           // Double the timeout, so that the operation's own timeout fires first.
-          const answer = await conversation.request(body, signal, 2 * timeoutMs)
+          const answer = await conversation.request(withToken(body), signal, 2 * timeoutMs)
+          if (answer[TOKEN] !== undefined) session?.set(TOKEN, answer[TOKEN])
           return readAnswer(`${body.type}_ok`, answer, schema)
         }),
       close: () => conversation.close(),
     }
   }
+
+/** The field of an answer that the later requests of its session send back, also to other nodes. */
+const TOKEN = 'session_token'
 
 const readAnswer = <Answer>(type: string, answer: Body, schema?: z.ZodType<Answer>): Answer => {
   if (answer.type === 'error') {

@@ -63,7 +63,7 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
   for (const other of others) {
     const level = resolveIsolationLevel(other)
     if (level === undefined) throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
-    checkers[level] = workload.plan({ ...context, level }).checkers[name]!
+    checkers[level] = workload.plan({ ...context, level, claimed: level }).checkers[name]!
   }
   if (context.servers?.length === 1) return { ...plan, checkers: { ...plan.checkers, ...checkers } }
   // Maelstrom accepts nodes that never converge, so a level that allows stale reads gets no final reads.

@@ -5,7 +5,12 @@
 import { describe, expect, test } from 'vitest'
 import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import { type ConsistencyModel, consistencyModels, implies } from '../../checkers/shared/promises.ts'
+import {
+  type ConsistencyModel,
+  consistencyModels,
+  implies,
+  isSessionGuarantee,
+} from '../../checkers/shared/promises.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../harness/base/catalog.ts'
 import { collectDefaults } from '../../harness/base/define.ts'
@@ -16,7 +21,7 @@ import { simulate } from '../../harness/run/simulate-calls.ts'
 import { listPrefixAnomalies } from '../../harness/testing/prefixes.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'
 import { counterStores, registerStores, setStores } from '../testing/object-stores.ts'
-import type { StoresByPromise } from '../testing/store.ts'
+import { LAG_MS, type StoresByPromise } from '../testing/store.ts'
 import { bankStores, listStores, predicateStores, rowStores } from '../testing/transaction-stores.ts'
 
 const catalog = await loadCatalog()
@@ -118,7 +123,7 @@ const planAt = (workload: Workload, claimed: string, seed: number) =>
       ...OPTIONS,
       'ops-per-key': OPS_PER_KEY[seed % OPS_PER_KEY.length]!,
     },
-    claimed,
+    claimed: claimed === 'bounded-staleness' ? `${claimed}:${2 * LAG_MS}ms` : claimed,
     level: findLevel(workload, claimed)!,
   })
 
@@ -170,6 +175,8 @@ const isViolation = (verdicts: readonly Verdict[]): boolean =>
   combineValidity(verdicts.map(({ valid }) => valid)) === false
 
 const listAccepted = (workload: Workload) => consistencyModels.filter((one) => canJudge(workload, one))
+/** `workloads/sessions.test.ts` has the stores of these levels, because they need sessions that move. */
+const hasOwnStores = (level: string): boolean => isSessionGuarantee(level) || level === 'bounded-staleness'
 const listLevels = ({ promises = {} }: Workload) => Object.keys(promises) as ConsistencyModel[]
 
 describe.each([...workloads.keys()])('the promise table row of %s', (name) => {
@@ -243,7 +250,11 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
     const below = level === 'read-committed' ? 'read-uncommitted' : 'nothing'
     return next.length > 0 ? next : Object.keys(stores).filter((kept) => kept === below)
   }
-  const pairs = levels.flatMap((level) => listNextWeaker(level).map((kept) => [level, kept] as const))
+  const pairs = levels.flatMap((level) =>
+    listNextWeaker(level)
+      .filter((kept) => !hasOwnStores(kept))
+      .map((kept) => [level, kept] as const),
+  )
 
   test.each(pairs)('checked at %s, finds a violation in a store that only provides %s', async (level, kept) => {
     const seed = SEEDS[`${name}: ${level} against ${kept}`] ?? 1

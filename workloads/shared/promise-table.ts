@@ -7,7 +7,13 @@
  * usage error. `promise-table.test.ts` verifies that each level rejects a store that passes the next weaker level, and
  * that a stronger promise is never checked less strictly than a weaker one.
  */
-import { atLeast, listModelsForbidding } from '../../checkers/shared/promises.ts'
+import {
+  atLeast,
+  type IsolationLevel,
+  implies,
+  listModelsForbidding,
+  rareIsolationLevels,
+} from '../../checkers/shared/promises.ts'
 import type { PromiseLevels } from '../../harness/index.ts'
 
 const linearizable = atLeast('linearizable')
@@ -29,16 +35,34 @@ const nothingLost = [
 ] as const
 const readCommitted = atLeast('read-committed')
 
+const causal = ['causal', 'causal-convergence'] as const
+const sessions = {
+  pram: ['pram'],
+  'writes-follow-reads': ['writes-follow-reads'],
+  'monotonic-writes': ['monotonic-writes'],
+  'monotonic-reads': ['monotonic-reads'],
+  'read-your-writes': ['read-your-writes'],
+} as const
+
 const registers = {
   linearizable: linearizableOperations,
   'ordered-sequential': ['ordered-sequential'],
   sequential: sequentialOperations,
-  causal: ['causal'],
+  causal,
+  'causal-memory': ['causal-memory'],
+  ...sessions,
   'linearizable-writes': ['linearizable-writes'],
   'consistent-prefix': ['consistent-prefix'],
   'read-after-write': ['read-after-write'],
+  'bounded-staleness': ['bounded-staleness'],
   eventual: nothingLost,
 } as const
+
+/** A level with the rare ones that imply it. The checker gets their own names from `chooseIsolationLevel`. */
+const withRareLevels = (level: IsolationLevel): readonly IsolationLevel[] => [
+  level,
+  ...rareIsolationLevels.filter((rare) => implies(rare, level)),
+]
 
 /** Without predicate reads, repeatable read is equivalent to serializability. */
 const transactions = {
@@ -49,11 +73,11 @@ const transactions = {
   'strong-session-snapshot-isolation': ['strong-session-snapshot-isolation'],
   'snapshot-isolation': ['snapshot-isolation'],
   'parallel-snapshot-isolation': ['parallel-snapshot-isolation'],
-  causal: ['causal'],
-  'read-atomic': ['read-atomic'],
-  'monotonic-atomic-view': ['monotonic-atomic-view'],
-  'read-committed': ['read-committed'],
-  'read-uncommitted': ['read-uncommitted'],
+  causal,
+  'read-atomic': withRareLevels('read-atomic'),
+  'monotonic-atomic-view': withRareLevels('monotonic-atomic-view'),
+  'read-committed': withRareLevels('read-committed'),
+  'read-uncommitted': withRareLevels('read-uncommitted'),
 } as const
 
 const deliveries = {
@@ -78,7 +102,9 @@ export const promiseLevelsByWorkload = {
     linearizable: linearizableOperations,
     'ordered-sequential': ['ordered-sequential'],
     sequential: sequentialOperations,
-    causal: ['causal'],
+    // The adds of a set commute, so the variants of causal consistency are the same.
+    causal: [...causal, 'causal-memory'],
+    ...sessions,
     'linearizable-writes': ['linearizable-writes'],
     'consistent-prefix': ['consistent-prefix'],
     'read-after-write': ['read-after-write'],

@@ -1,15 +1,18 @@
 /** The checkers and final reads of the register workloads, for each level of `promiseLevelsByWorkload.registers`. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import type { Model } from '../../checkers/core/model.ts'
-import { implies } from '../../checkers/shared/promises.ts'
+import { configureModel, type Model } from '../../checkers/core/model.ts'
+import { withMainRule } from '../../checkers/core/rule.ts'
+import { implies, isSessionGuarantee, parseStalenessBound } from '../../checkers/shared/promises.ts'
 import { linearizable } from '../../checkers/strong-consistency/linearizable/index.ts'
 import { linearizableWrites } from '../../checkers/strong-consistency/linearizable/writes.ts'
 import { sequential } from '../../checkers/strong-consistency/sequential/index.ts'
+import { boundedStaleness } from '../../checkers/weak-consistency/bounded-staleness/index.ts'
 import causalConvergence from '../../checkers/weak-consistency/causal-convergence.ts'
 import consistentPrefix from '../../checkers/weak-consistency/consistent-prefix.ts'
 import { createEventualChecker } from '../../checkers/weak-consistency/eventual/index.ts'
 import readAfterWrite from '../../checkers/weak-consistency/read-after-write.ts'
 import { withLevelFallback } from '../../checkers/weak-consistency/spectrum/at-level.ts'
+import { levels } from '../../checkers/weak-consistency/spectrum/levels.ts'
 import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
 import { milliseconds, readKeys, untilAgreed } from '../../harness/run/generators/index.ts'
 import { listReadCalls } from './keys.ts'
@@ -18,15 +21,26 @@ import type { promiseLevelsByWorkload } from './promise-table.ts'
 export type RegisterLevel = keyof typeof promiseLevelsByWorkload.registers
 
 /**
- * Returns the checkers for a level. Every level also requires that the replicas converge without losing an acknowledged
- * write.
+ * Returns the checkers for a level. Every level also requires that writes reach all replicas. Except under a session
+ * guarantee, the replicas must converge without losing an acknowledged write.
  */
-export const selectRegisterCheckers = (level: RegisterLevel, model: Model): Readonly<Record<string, Checker>> => {
+export const selectRegisterCheckers = (
+  { level, claimed }: { readonly level: RegisterLevel; readonly claimed: string },
+  model: Model,
+): Readonly<Record<string, Checker>> => {
   // If written values repeat, a level's checker may return unknown. `atLevel` then infers the verdict from stronger and
   // weaker levels.
   const withFallback = (name: string, check: Checker | string) => ({
     [name]: withLevelFallback(name, check as Checker, model),
   })
+  if (isSessionGuarantee(level)) {
+    const { plugin } = levels.find(({ name }) => name === level)!
+    const check = skipVagueRefusals(model, (one) => plugin.against(one) as Checker)
+    return {
+      ...withFallback(level, withMainRule(level === 'causal-memory' ? 'causal' : level, check)),
+      replication: createEventualChecker({ order: 'any', mayDisagree: true }),
+    }
+  }
   const eventual = createEventualChecker({ order: findWriteOrder(level) })
   const writes = model.registers?.cas ? { 'linearizable-writes': linearizableWrites(model) } : {}
   switch (level) {
@@ -44,9 +58,27 @@ export const selectRegisterCheckers = (level: RegisterLevel, model: Model): Read
       return { ...withFallback('consistent-prefix', consistentPrefix.against(model)), eventual }
     case 'read-after-write':
       return { 'read-after-write': readAfterWrite.check, eventual }
+    case 'bounded-staleness': {
+      const check = skipVagueRefusals(model, (one) => boundedStaleness(parseStalenessBound(claimed) ?? {}, one))
+      return { ...withFallback(level, withMainRule('too-stale', check)), eventual }
+    }
     case 'eventual':
       return { eventual }
   }
+}
+
+/**
+ * For the levels that speak only of the values that clients get. A refused compare-and-set may not say what it found,
+ * as in Maelstrom. Such a refusal is no read, so it must not leave the run without a verdict.
+ */
+const skipVagueRefusals = (model: Model, create: (model: Model) => Checker): Checker => {
+  const check = create(model)
+  if (!model.registers?.cas) return check
+  const withoutRefusals = create(configureModel(model, { failedCas: 'drop' }))
+  return Object.assign<Checker, Checker>((history, limits) => {
+    const verdict = check(history, limits)
+    return verdict.valid === 'unknown' ? withoutRefusals(history, limits) : verdict
+  }, check)
 }
 
 /**
@@ -62,13 +94,14 @@ export const planFinalReads = <C extends RegisterCall>(
 ): Pick<Plan<C>, 'final' | 'observe'> => {
   if (level === 'linearizable') return { final: (keys) => readKeys(listReadCalls(keys) as C[]) }
   const overwritten = new OverwrittenValues(findWriteOrder(level))
+  const mayDisagree = isSessionGuarantee(level)
   return {
     observe: (event) => overwritten.observe(event),
     final: (keys) =>
       untilAgreed<C>({
         reads: listReadCalls(keys) as C[],
-        seen: String,
-        countMissing: (value, key) => (overwritten.has(key, value) ? 1 : 0),
+        seen: (value) => String(mayDisagree ? value === null : value),
+        countMissing: (value, key) => (overwritten.has(key, value) && (!mayDisagree || value === null) ? 1 : 0),
         withinNs: milliseconds(settleMs),
         readRound: readKeys,
       }),

@@ -1,38 +1,35 @@
 /** The checker and final reads of the grow-only set workloads, for each level of `promiseLevelsByWorkload.set`. */
 
+import { withMainRule } from '../../checkers/core/rule.ts'
 import { createSetChecker } from '../../checkers/data-types/set/index.ts'
-import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
-import { type ConsistencyModel, implies } from '../../checkers/shared/promises.ts'
+import { type OrderRule, orderRulesByPromise } from '../../checkers/data-types/set/order.ts'
+import { type ConsistencyModel, implies, isSessionGuarantee } from '../../checkers/shared/promises.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
 import { milliseconds, readByAll, unorderedKey, untilAgreed } from '../../harness/run/generators/index.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
 
 type SetLevel = keyof typeof promiseLevelsByWorkload.set
 
-const causal = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'] as const
-
 const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
   // The set checker already rejects stale reads at this level, which implies the remaining ordering rules.
   linearizable: ['long-fork', 'causal-reverse', 'writes-follow-reads'],
-  'ordered-sequential': orderRules,
-  sequential: [...causal, 'long-fork'],
-  causal,
-  'linearizable-writes': ['causal-reverse'],
-  'consistent-prefix': ['monotonic-reads', 'monotonic-writes', 'long-fork'],
+  ...orderRulesByPromise,
   // A listing is no snapshot: it may show a new element and miss one that was added just before, while the listing ran.
   'read-after-write': [],
   serializable: ['long-fork'],
   eventual: [],
 }
 
-export const selectSetChecker = (level: SetLevel, claimed: string): Checker =>
-  createSetChecker({
+export const selectSetChecker = (level: SetLevel, claimed: string): Checker => {
+  const check = createSetChecker({
     linearizable: level === 'linearizable',
     readAfterWrite: level === 'read-after-write',
     // A best-effort promise is weaker still, so it cannot forbid what at-least-once allows.
     duplicates: implies('at-least-once', claimed as ConsistencyModel) ? 'allowed' : 'refused',
     order: orders[level],
   })
+  return isSessionGuarantee(level) ? withMainRule(orders[level].at(-1)!, check) : check
+}
 
 /**
  * Every thread rereads the set until all reads agree and contain every acknowledged element, or cease to change.

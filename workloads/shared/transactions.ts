@@ -1,9 +1,18 @@
 /** Chooses the checkers for workloads that are designed to provoke one specific transactional anomaly. */
 import { withRules } from '../../checkers/core/rule.ts'
-import { findIsolationLevel } from '../../checkers/shared/promises.ts'
+import { findIsolationLevel, rareIsolationLevels } from '../../checkers/shared/promises.ts'
 import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { createRwRegisterChecker } from '../../checkers/transactions/rw-register.ts'
 import type { Checker } from '../../harness/index.ts'
+
+/** The level of a general checker. A rare isolation level has no level of its own in the promise table. */
+export const chooseIsolationLevel = ({
+  level,
+  claimed,
+}: {
+  readonly level: string
+  readonly claimed: string
+}): string => rareIsolationLevels.find((one) => one === claimed) ?? level
 
 const generalCheckers = {
   'list-append': createListAppendChecker,

@@ -47,6 +47,8 @@ export interface SetOptions {
   readonly duplicates?: 'refused' | 'allowed'
   /** The order rules to check, such as `monotonic-reads` (see `order.ts`). Default: none. */
   readonly order?: readonly OrderRule[]
+  /** Whether the last reads may lack elements, as far as `order` allows that; false by default. */
+  readonly ignoresLoss?: boolean
   /** The initial elements, for all keys or per key. */
   readonly beginning?: InitialValues
 }
@@ -55,9 +57,10 @@ const listRules = (
   forbidsStale: boolean,
   duplicates: SetOptions['duplicates'],
   order: readonly OrderRule[],
+  ignoresLoss: boolean,
 ): readonly (Rule | false)[] => [
-  setRules.lost,
-  setRules.divergence,
+  !ignoresLoss && setRules.lost,
+  !ignoresLoss && setRules.divergence,
   forbidsStale && setRules['stale-read'],
   setRules.phantom,
   duplicates === 'refused' && setRules.duplicated,
@@ -69,10 +72,11 @@ export const createSetChecker = ({
   readAfterWrite = false,
   duplicates = 'refused',
   order = [],
+  ignoresLoss = false,
   beginning = {},
 }: SetOptions): Checker =>
   withRules(
-    listRules(linearizable || readAfterWrite, duplicates, order),
+    listRules(linearizable || readAfterWrite, duplicates, order, ignoresLoss),
     definePerKeyChecker('set', (history, meter) => {
       const initial = readInitialElements(findInitialValue(beginning, history))
       const fates = traceElements(history, linearizable, meter, initial)
@@ -92,8 +96,7 @@ export const createSetChecker = ({
       const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
       const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
       const anomalies = [
-        formatter.formatLost(),
-        formatter.formatDivergence(finalGaps.gaps),
+        ...(ignoresLoss ? [] : [formatter.formatLost(), formatter.formatDivergence(finalGaps.gaps)]),
         forbidsStale ? formatter.formatStaleRead() : undefined,
         formatter.formatUnexpected(),
         duplicates === 'refused' ? formatter.formatDuplicated() : undefined,
@@ -101,7 +104,11 @@ export const createSetChecker = ({
       return makeVerdict(
         // A lost element also violates the order rules, so check those only if there is no other anomaly.
         anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
-        [unjudged.length + finalGaps.unread.length > 0 ? { code: 'no-final-reads', reason } : undefined],
+        [
+          !ignoresLoss && unjudged.length + finalGaps.unread.length > 0
+            ? { code: 'no-final-reads', reason }
+            : undefined,
+        ],
         stats,
         fates.reads.length === 0 ? 'the set was never read' : vacuous,
       )

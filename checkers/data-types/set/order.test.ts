@@ -82,3 +82,26 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
     () => expect(outcomes.size).toBe(2),
   )
 })
+
+test.each(['read-your-writes', 'monotonic-reads'] as const)(
+  'without final reads, %s is judged by its definition',
+  async (rule) => {
+    const check = createSetChecker({ order: [rule], ignoresLoss: true })
+    const randomStep = fc.record({ process: fc.nat(1), isAdd: fc.boolean(), mask: fc.nat(255) })
+    await fc.assert(
+      fc.property(fc.array(randomStep, { minLength: 3, maxLength: 8 }), (steps) => {
+        const known: number[][] = [[], []]
+        const lines: string[] = []
+        let [adds, isBroken] = [0, false]
+        for (const { process, isAdd, mask } of steps) {
+          const elements = isAdd ? [adds++] : [...Array(adds).keys()].filter((one) => mask & (1 << one))
+          lines.push(...(isAdd ? add(process, elements[0]!) : read(process, ...elements)))
+          isBroken ||= !isAdd && known[process]!.some((one) => !elements.includes(one))
+          if (isAdd === (rule === 'read-your-writes')) known[process]!.push(...elements)
+        }
+        expect(check(parseHistoryLines(...lines), unlimited).valid === false).toBe(isBroken)
+      }),
+      { numRuns: propertyRuns(200) },
+    )
+  },
+)

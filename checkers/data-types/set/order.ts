@@ -33,6 +33,22 @@ export const orderRules = [
 ] as const
 export type OrderRule = (typeof orderRules)[number]
 
+const causal = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'] as const
+
+/** The rules that make up each promise that lets reads lag. The last rule sets it apart from weaker promises. */
+export const orderRulesByPromise = {
+  'ordered-sequential': orderRules,
+  sequential: [...causal, 'long-fork'],
+  causal,
+  'linearizable-writes': ['causal-reverse'],
+  pram: ['read-your-writes', 'monotonic-reads', 'monotonic-writes'],
+  'consistent-prefix': ['monotonic-reads', 'monotonic-writes', 'long-fork'],
+  'writes-follow-reads': ['monotonic-reads', 'writes-follow-reads'],
+  'monotonic-writes': ['monotonic-reads', 'monotonic-writes'],
+  'monotonic-reads': ['monotonic-reads'],
+  'read-your-writes': ['read-your-writes'],
+} as const satisfies Readonly<Record<string, readonly OrderRule[]>>
+
 /** Returns the first violation of any of the given rules, or undefined if all hold. */
 export const findOrderViolation = (
   history: History,

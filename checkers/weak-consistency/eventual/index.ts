@@ -21,7 +21,7 @@ import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { withRules } from '../../core/rule.ts'
-import { convergenceRules } from '../../rules/collections.ts'
+import { convergenceRules, replicationRule } from '../../rules/collections.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import {
   defineChecker,
@@ -41,10 +41,10 @@ import {
 } from '../../shared/quiescence.ts'
 import { EventualAnomalies, type ReplicaState } from './anomalies.ts'
 import { type CellHistory, UNSETTLED, type UpdateOrder } from './cells.ts'
-import { RegisterCells } from './registers.ts'
+import { RegisterCells, type RegisterOptions } from './registers.ts'
 import { SetCells } from './sets.ts'
 
-export interface EventualOptions {
+export interface EventualOptions extends RegisterOptions {
   /** How long the system may take to converge; earlier reads do not count. Defaults to 0. */
   readonly graceMs?: number | undefined
   /**
@@ -55,14 +55,14 @@ export interface EventualOptions {
   readonly order?: UpdateOrder | undefined
 }
 
-export const createEventualChecker = ({ graceMs = 0, order = 'realtime' }: EventualOptions): Checker =>
+export const createEventualChecker = ({ graceMs = 0, order = 'realtime', ...options }: EventualOptions): Checker =>
   withRules(
-    Object.values(convergenceRules),
+    options.mayDisagree ? [replicationRule, convergenceRules.phantom] : Object.values(convergenceRules),
     defineChecker('eventual', (history, meter) => {
       const quiescentFrom = findQuiescence(history)
       const cells: CellHistory = isSet(history)
         ? new SetCells(history, quiescentFrom, order, meter)
-        : new RegisterCells(history, quiescentFrom, order, meter)
+        : new RegisterCells(history, quiescentFrom, order, meter, options)
       const { time } = history.columns
       const from = (quiescentFrom < 0 ? 0 : time[quiescentFrom]!) + graceMs * 1e6
       const replicas = findFinalReads(
@@ -72,7 +72,7 @@ export const createEventualChecker = ({ graceMs = 0, order = 'realtime' }: Event
       )
       const findings = new EventualAnomalies(cells)
       const unsettledReason = explainMissingQuiescence(history)
-      const comparison = new ReplicaComparison(cells, listNodes(history), findings, meter)
+      const comparison = new ReplicaComparison(cells, listNodes(history), findings, meter, options.mayDisagree === true)
       if (unsettledReason === undefined)
         for (let key = 0; key < cells.keys; key++) comparison.visit(key, replicas.get(key))
       const stats = {
@@ -109,6 +109,7 @@ class ReplicaComparison {
     private readonly nodes: readonly string[],
     private readonly findings: EventualAnomalies,
     private readonly meter: ResourceMeter,
+    private readonly mayDisagree: boolean,
   ) {}
 
   visit(key: number, replicas: readonly ReplicaReads[] | undefined): void {
@@ -165,7 +166,7 @@ class ReplicaComparison {
     const settled = replicas
       .map((replica, at): ReplicaState => ({ replica, state: cells.state(cell, at) }))
       .filter(({ state }) => state !== UNSETTLED)
-    const pair = this.contradictoryPair(cell, settled)
+    const pair = this.mayDisagree ? undefined : this.contradictoryPair(cell, settled)
     if (pair !== undefined) {
       findings.noteDivergence(cell, pair)
       return
@@ -173,7 +174,7 @@ class ReplicaComparison {
     const wrong = settled.find(({ state }) => !cells.isLegalFinalState(cell, state))
     if (wrong !== undefined) findings.noteWrongState(cell, wrong.state, [wrong.replica])
     else if (settled.length < replicas.length) this.unsettled.push(cells.name(cell))
-    else this.unresolved.push(cells.name(cell))
+    else if (!this.mayDisagree) this.unresolved.push(cells.name(cell))
   }
 
   /** Finds two replicas whose difference no indeterminate update between their reads can explain. */

@@ -3,7 +3,7 @@
  * must come after it.
  */
 import { type History, NONE } from '../../core/history/history.ts'
-import { show } from '../../core/model.ts'
+import { type RegisterSettings, show } from '../../core/model.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
@@ -11,7 +11,12 @@ import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/
 import { filterIndices } from '../../shared/sorting.ts'
 import { CellHistory, type IllegalCellState, UNSETTLED, type UpdateOrder } from './cells.ts'
 
-const settings = { initial: null, failedCas: 'drop', cas: true } as const
+export interface RegisterOptions {
+  /** With the order `any`: whether replicas and their clients may end in different states, if each of them is legal. */
+  readonly mayDisagree?: boolean
+  /** The initial values. Default: null. */
+  readonly registers?: Pick<RegisterSettings, 'initial' | 'initialOf'>
+}
 
 /** One cell per register. Each value of a register is one state. */
 export class RegisterCells extends CellHistory {
@@ -26,8 +31,14 @@ export class RegisterCells extends CellHistory {
    */
   private readonly replaced: ReadonlyMap<number, Replacement>
 
-  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: ResourceMeter) {
-    const all = toRegisterColumns(history, settings)
+  constructor(
+    history: History,
+    quiescentFrom: number,
+    order: UpdateOrder,
+    meter: ResourceMeter,
+    private readonly options: RegisterOptions,
+  ) {
+    const all = toRegisterColumns(history, { initial: null, ...options.registers, failedCas: 'drop', cas: true })
     const { start, end, key, observed, installed, versions } = all
     super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
     this.all = all
@@ -73,7 +84,9 @@ export class RegisterCells extends CellHistory {
   visit(_: number, replicas: readonly ReplicaReads[]): void {
     this.states = replicas.map(({ last }) => {
       const first = this.saw[last[0]!]!
-      return last.every((read) => this.saw[read] === first) ? first : UNSETTLED
+      if (last.every((read) => this.saw[read] === first)) return first
+      // Then only the initial value can be wrong, and its version is the lowest.
+      return this.options.mayDisagree ? Math.min(...last.map((read) => this.saw[read]!)) : UNSETTLED
     })
   }
 

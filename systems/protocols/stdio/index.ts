@@ -33,6 +33,8 @@ const DEFAULT_TIMEOUT_MS = 3000
 const PAUSE_MS = 300
 /** The timeout of a leader query, ms. */
 const ASK_MS = 1000
+/** The field of an answer that the later requests of its session send back, also to the program of another node. */
+const TOKEN = 'session_token'
 
 const start = async (target: Target, dataType: string): Promise<ClientProgram> => {
   const { argument, node, cluster, timeoutMs = DEFAULT_TIMEOUT_MS } = target
@@ -85,12 +87,21 @@ const createOpener =
           const how = `did not answer ${quoteTruncated(JSON.stringify(request))} in time`
           hangTimer = setTimeout(() => program.break(how), graceMs)
         }
-        const request = { id, f: call.f, ...keyOf(call), value: call.value as number }
+        const token = target.session?.get(TOKEN) as string | undefined
+        const request = {
+          id,
+          f: call.f,
+          ...keyOf(call),
+          value: call.value as number,
+          ...(token !== undefined && { [TOKEN]: token }),
+        }
         signal.addEventListener('abort', late, { once: true })
         try {
           const answer = await program.ask(request)
           if (answer.id !== request.id)
             throw program.break(`answered ${quoteTruncated(JSON.stringify(answer))}: expected id ${id}`)
+          // A late answer must not replace the token that a later call has received.
+          if (answer[TOKEN] !== undefined && !signal.aborted) target.session?.set(TOKEN, answer[TOKEN])
           servedBy = parseServedBy(answer, target, program)
           return parseCompletion(call, answer, read, program)
         } finally {

@@ -199,3 +199,15 @@ describe('a client program', () => {
 
   test('that answers init is ready', () => stdio.ready(targetOf(answering(':'))))
 })
+
+test('the next program of a session gets the token of the last answer', async () => {
+  const first = printJson({ id: 1, type: 'ok', value: 1, session_token: { index: 7 } })
+  const second = printJson({ id: 1, type: 'ok', value: 2 })
+  const program = answering(`case "$request" in *'"session_token":{"index":7}'*) ${second};; *) ${first};; esac`)
+  const target = { ...targetOf(program, 60_000), session: new Map() }
+  for (const expected of [1, 2, 2]) {
+    const client = await stdio.clients.register(target)
+    expect(await client.invoke(read, never)).toBe(expected)
+    await client.close()
+  }
+})

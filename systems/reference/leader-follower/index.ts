@@ -19,6 +19,7 @@ const byReads = {
   },
   sticky: {
     model: 'consistent-prefix',
+    sessions: 'sticky',
     says: `a session that always reads from the same replica never goes back in time ${source}`,
   },
   any: { model: 'eventual', says: `followers lag, and catch up in the end ${source}` },

@@ -15,6 +15,7 @@ const openClient = <C extends Call>() =>
 
 const claim = {
   model: 'causal',
+  sessions: 'sticky',
   says: 'version vectors keep dependent writes in order, and all leaders resolve a conflict alike (Kleppmann 2017, chapter 5)',
 } as const
 

@@ -27,8 +27,6 @@ const membership: MembershipProtocol = {
   remove: async (via, { name }, signal, messages) => {
     await ask(messages, via.name, { type: 'change', remove: name }, signal)
   },
-  // A joining server needs no configuration files, because it just waits for the leader's messages.
-  joining: async () => ({}),
 }
 
 /** Sends a request to a server, and follows one redirect to the leader. Throws after an error reply or a timeout. */

@@ -19,7 +19,17 @@ import { type Caller, every, lazyMap, NEVER_WRITTEN_VALUE, type Store, type Worl
 type Value = number | null
 
 /** The rules that a replica breaks if it sometimes answers from the past. */
-const BROKEN_BY_LAG = ['stale-read', 'too-stale', 'monotonic-reads', 'sequential', 'causal', 'consistent-prefix']
+const BROKEN_BY_LAG = [
+  'stale-read',
+  'too-stale',
+  'monotonic-reads',
+  'sequential',
+  'causal',
+  'consistent-prefix',
+  'monotonic-writes',
+  'writes-follow-reads',
+  'pram',
+]
 
 /**
  * A register that keeps its first two writes open. Meanwhile, reads return the first, the second and the first again.

@@ -8,6 +8,8 @@ export const programMutants: readonly (readonly [rule: keyof typeof runRules, mo
   ['crash', 'crash'],
   ['protocol-error', 'print-garbage'],
   ['assertion', 'assertion'],
+  ['log', 'race'],
+  ['log', 'log-corruption', '--fail-on-log corrupt'],
   ['too-slow', 'slow', '--expect-latency p50=20ms'],
   ['too-many-messages', 'chatty', '--expect-messages-per-op 0.5'],
   ['unavailable', 'flaky', '--expect-availability 0.9'],

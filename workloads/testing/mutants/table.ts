@@ -158,7 +158,7 @@ export const testRow = async ({ workload, store, request, rules }: Row, time: Ti
         workload,
         (bug === undefined ? isControlLong : LATE_MUTANTS.includes(bug)) ? CALLS : MUTANT_CALLS,
       ),
-      promise,
+      promise: promise === 'bounded-staleness' ? 'bounded-staleness:50ms' : promise,
       request,
       open: (world) => store(world, bug),
     })
