@@ -31,7 +31,8 @@ const spellSecretNumbers = <T>(value: T): T =>
   ).value
 
 export class ValueMasker {
-  private readonly masks = new Map<string, string>()
+  /** By the secret. */
+  readonly masks = new Map<string, string>()
   /** How many secrets have wanted each mask. */
   private readonly counts = new Map<string, number>()
   /** The texts so far. A text stays as it was first stored, or it would no longer equal itself. */

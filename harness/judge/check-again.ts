@@ -33,9 +33,9 @@ export const compareWithStored = (fresh: VerdictRecord, stored: VerdictRecord): 
     const message = `this check lacks "${missing}", which has judged the run; is it the file of another test?`
     return { verdict: withReasons(verdict, [{ code: 'undecided', message }]), replaces: false }
   }
-  const wasStopped = hasReason(fresh, 'out-of-time') || hasReason(fresh, 'out-of-memory')
+  const wasStopped = (['out-of-time', 'out-of-memory', 'masked-values'] as const).some((code) => hasReason(fresh, code))
   if (wasStopped && fresh.valid === 'unknown' && stored.valid !== 'unknown') {
-    const note = `the stored verdict, "${stored.outcome}", stays, because this check did not end`
+    const note = `the stored verdict, "${stored.outcome}", stays, because this check has none`
     return { verdict: withNotes(verdict, [note]), replaces: false }
   }
   return { verdict, replaces: true }

@@ -32,6 +32,8 @@ export interface JudgeInput extends ReadOptions {
   readonly show?: 'witness'
   /** Errors of a run that has just ended. If absent, they are read from the run's stored verdict. */
   readonly reasons?: readonly Reason[]
+  /** Given by the process that executes the run. */
+  readonly trueValues?: TrueValues
   /** Whether to measure the run's `Activity` too. */
   readonly withActivity?: boolean
   /** If true, the check does not update the run's verdict and report files. */
@@ -46,6 +48,14 @@ export interface JudgeInput extends ReadOptions {
   readonly verdict?: VerdictRecord
   /** Whether `verdict` comes from a check that was terminated. It then replaces no stored verdict. */
   readonly wasStopped?: boolean
+}
+
+/** What the history of a run masks. It exists only in the memory of the process that executes the run. */
+export interface TrueValues {
+  /** The key and the value of each masked event as JSON, by the event's index. */
+  readonly events: ReadonlyMap<number, string>
+  /** The mask of each secret. */
+  readonly masks: ReadonlyMap<string, string>
 }
 
 export interface UserPlugInFiles {

@@ -4,10 +4,12 @@
  */
 import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/contracts/run.ts'
-import { type Catalog, requirePlugIn } from '../base/catalog.ts'
+import { findSystemFile } from '../../results/contracts/system-kinds.ts'
+import { type Catalog, type CatalogEntry, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { formatDidYouMean } from '../base/suggestion.ts'
 import type { Workload } from '../plugin/workload.ts'
+import { type Unmask, unmaskAll } from './true-values.ts'
 
 /** The TypeScript or JavaScript files from which a run takes plug-ins. */
 export const listRunFiles = ({
@@ -15,7 +17,7 @@ export const listRunFiles = ({
   workloadFile,
   plugIns = [],
 }: Omit<SystemSpec, 'system'>): readonly string[] =>
-  [userSystem, workloadFile, ...plugIns].filter((file) => typeof file === 'string')
+  [findSystemFile(userSystem), workloadFile, ...plugIns].filter((file) => typeof file === 'string')
 
 /**
  * The names of the checkers in a run's files that can judge its workload.
@@ -47,9 +49,10 @@ export const listApplicableCheckers = ({ client }: Workload, checkers: Catalog['
 
 /** Wraps a workload so that its plans include the user-defined checkers that the run names. */
 export const withUserCheckers = (
-  workload: Workload,
+  workload: CatalogEntry<Workload>,
   { checkers: names = [] }: Pick<RunSpec, 'checkers'>,
   catalog: Pick<Catalog, 'checkers'>,
+  unmask: Unmask,
 ): Workload => ({
   ...workload,
   plan: (context) => {
@@ -58,8 +61,10 @@ export const withUserCheckers = (
       // A user's checker gets the prefix `own-` if a built-in checker has its name. All names that begin with `run-`
       // are reserved.
       const isTaken = name in plan.checkers || /^(run-|performance$)/.test(name)
-      return [isTaken ? `own-${name}` : name, requirePlugIn('checker', catalog.checkers, name).check]
+      return [isTaken ? `own-${name}` : name, requirePlugIn('checker', catalog.checkers, name).check] as const
     })
-    return { ...plan, checkers: { ...Object.fromEntries(own), ...plan.checkers } }
+    // A test file's invariants have seen the true values during the run, and `conclude` has recorded what they said.
+    const planned = workload.origin && !plan.conclude ? unmaskAll(plan.checkers, unmask) : plan.checkers
+    return { ...plan, checkers: { ...unmaskAll(Object.fromEntries(own), unmask), ...planned } }
   },
 })

@@ -19,6 +19,7 @@ import type { Test } from '../plugin/test.ts'
 import type { Workload } from '../plugin/workload.ts'
 import type { JudgeInput, UserPlugInFiles } from './input.ts'
 import { listApplicableCheckers, listRunFiles, withUserCheckers } from './own-checkers.ts'
+import { chooseUnmask } from './true-values.ts'
 import { checkDefinition, type Exports, importFile } from './user-file.ts'
 
 /** The member of the catalog for each kind of definition. A run has one system, so systems are not collected. */
@@ -158,5 +159,6 @@ export const findUserWorkload = async (
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
   // Use every applicable checker in the user's files, including checkers that were written after the run.
-  return withUserCheckers(workload, { checkers: listApplicableCheckers(workload, own.checkers) }, own)
+  const checkers = listApplicableCheckers(workload, own.checkers)
+  return withUserCheckers(workload, { checkers }, own, await chooseUnmask(input))
 }

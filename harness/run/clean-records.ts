@@ -3,12 +3,14 @@
 import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { isFromSystem } from '../../checkers/shared/log-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { PCAP_FILE } from '../../results/report/message-lines.ts'
 import { mapStrings, sanitizeBytes, sanitizeWith } from '../base/foreign-text.ts'
 import type { EventLog } from '../base/recorder.ts'
-import { addTokensIn } from '../base/secrets.ts'
+import { addTokensIn, maskOutput } from '../base/secrets.ts'
 import { ValueMasker } from '../base/value-masker.ts'
+import type { TrueValues } from '../judge/input.ts'
 
 /**
  * Masks secrets and strips terminal escapes in an event. The values of client operations keep their control characters,
@@ -22,13 +24,19 @@ const cleanEvent = (event: HistoryEvent, masker: ValueMasker): HistoryEvent => {
   return event.error === undefined ? cleaned : { ...cleaned, error: clean(event.error) }
 }
 
-/**
- * Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets.
- */
-export const withSanitizedEvents = (log: EventLog): EventLog => {
+/** Wraps an event log so that events are cleaned before they are stored. Reports then never see secrets. */
+export const withSanitizedEvents = (log: EventLog): EventLog & { readonly trueValues: TrueValues } => {
   const masker = new ValueMasker()
+  const events = new Map<number, string>()
   return {
-    append: (event) => log.append(cleanEvent(event, masker)),
+    trueValues: { events, masks: masker.masks },
+    append: (event) => {
+      const { index, key, value } = event
+      const cleaned = cleanEvent(event, masker)
+      if (isFromSystem(event) && !(Object.is(cleaned.value, value) && cleaned.key === key))
+        events.set(index, JSON.stringify({ key, value }))
+      log.append(cleaned)
+    },
     flush: () => log.flush(),
     close: () => log.close(),
   }
@@ -39,14 +47,19 @@ const CHUNK_BYTES = 2 ** 20
 const OVERLAP_BYTES = 2 ** 16
 
 /** Cleans the logs in a folder. A log that cannot be cleaned is removed. @throws the first such error */
-export const sanitizeLogs = async (folder: string): Promise<void> => {
+export const sanitizeLogs = (folder: string): Promise<void> => cleanFolder(folder, sanitizeBytes)
+
+/** Like `sanitizeLogs`, but leaves all bytes as they are that are no secret, because the files may be binary. */
+export const maskFiles = (folder: string): Promise<void> => cleanFolder(folder, maskOutput)
+
+const cleanFolder = async (folder: string, clean: (bytes: string) => string): Promise<void> => {
   const failures: unknown[] = []
   // A token that one node names as such may stand in the log of another without that name.
-  for (const step of [learnTokens, cleanInPlace])
-    for (const entry of await readdir(folder, { withFileTypes: true })) {
+  for (const step of [learnTokens, (file: FileHandle) => cleanInPlace(file, clean)])
+    for (const entry of await readdir(folder, { withFileTypes: true, recursive: true })) {
       // A capture of packets is binary, and was masked when it was written.
-      if (!entry.isFile() || entry.name === PCAP_FILE) continue
-      const path = join(folder, entry.name)
+      const path = join(entry.parentPath, entry.name)
+      if (!entry.isFile() || path === join(folder, PCAP_FILE)) continue
       try {
         const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW)
         await step(file).finally(() => file.close())
@@ -78,14 +91,14 @@ const learnTokens = async (file: FileHandle): Promise<void> => {
 }
 
 /** Cleans a log file in place, without extra disk space. A mask may be longer than its secret. */
-const cleanInPlace = async (file: FileHandle): Promise<void> => {
+const cleanInPlace = async (file: FileHandle, clean: (bytes: string) => string): Promise<void> => {
   let [read, written] = [0, 0]
   /** The end that is cleaned again, and before it what cannot be written yet, because it would pass the reader. */
   let [held, waiting] = ['', '']
   let hasChanged = false
   for await (const chunk of readChunks(file)) {
     read += chunk.length
-    const text = sanitizeBytes(held + chunk)
+    const text = clean(held + chunk)
     hasChanged ||= text !== held + chunk
     held = chunk === '' ? '' : text.slice(-OVERLAP_BYTES)
     waiting += text.slice(0, text.length - held.length)

@@ -25,6 +25,7 @@ import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { checkCalls } from './call-shapes.ts'
 import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts'
+import { planRunLogs } from './logs/patterns.ts'
 import { formatTestCommand } from './repeat-command.ts'
 import { listFaultChoices, overridesSettle, type RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
@@ -92,10 +93,12 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
   if (workload.origin === undefined) checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
-  const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request)
+  const { progressMs, hasConsumerGroups: _, sessions, ...claim } = findClaim(system, workload, request)
   const usualProgressMs = backendTraits[backend].progressMs
   const files = omitUndefined({ userSystem, workloadFile: workload.file, plugIns })
   const checkers = chooseUserCheckers({ ...request, ...files }, workload, catalog)
+  // A wrong pattern must be refused before anything starts.
+  planRunLogs({ ...request, workload: workloadName, checkers }, catalog)
   return {
     version: storedVersions.run,
     ...assignRunId({ system: request.system, workload: workloadName, seed: request.seed }),
@@ -108,7 +111,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...files,
     ...(checkers.length > 0 && { checkers }),
     ...(Object.keys(variables).length > 0 && { variables }),
-    ...omitUndefined({ stopsAfter: system.stopsAfter }),
+    ...omitUndefined({ stopsAfter: system.stopsAfter, sessions }),
     ...parsed.data,
     concurrency: countClients(parsed.data.concurrency, schedule),
     assertions: request.assertions ?? 'on',

@@ -32,6 +32,8 @@ export class Progress {
   private readonly begun = monotonicMs()
   private counts = { ok: 0, fail: 0, info: 0 }
   private readonly active = new Set<string>()
+  /** The operator's commands, which have no heal to show. */
+  private readonly commands = new Set<string>()
   private primaries: readonly string[] = []
   private phase = ''
   private printedAt = this.begun
@@ -111,6 +113,11 @@ export class Progress {
   }
 
   private printFault(f: string, record: FaultRecord, error: string | undefined): void {
+    if (record.phase === 'inject' && record.effects?.isCommand) this.commands.add(f)
+    if (this.commands.has(f)) {
+      if (record.phase === 'injected') this.printLine(`${chalk.cyan(f)}: ${record.evidence.summary}`)
+      return
+    }
     if (record.phase === 'injected') {
       this.active.add(f)
       this.printLine(

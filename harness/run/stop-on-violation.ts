@@ -6,12 +6,13 @@ import { hasReason } from '../../results/contracts/outcome.ts'
 import type { VerdictRecord } from '../../results/contracts/run.ts'
 import { messageOf } from '../base/errors.ts'
 import { follow } from '../judge/growing/follow.ts'
+import type { JudgeInput } from '../judge/input.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'
 import type { RunProgress } from './progress.ts'
 
 export interface StopContext {
-  readonly folder: string
+  readonly input: JudgeInput
   readonly limits: CheckLimits
   readonly progress: RunProgress
   readonly stop: (anomaly: string) => void
@@ -33,8 +34,8 @@ export const watchForViolation = (context: StopContext): (() => Promise<VerdictR
   }
 }
 
-const findViolation = async ({ folder, limits, progress, stop }: StopContext, signal: AbortSignal) => {
-  const result = await follow({ input: { path: folder }, limits, reportMode: 'verdict', signal })
+const findViolation = async ({ input, limits, progress, stop }: StopContext, signal: AbortSignal) => {
+  const result = await follow({ input, limits, reportMode: 'verdict', signal })
   if (typeof result === 'string') return undefined
   const { anomalies, reasons } = result.verdict
   if (anomalies[0] === undefined) throw new Error(reasons[0]?.message)

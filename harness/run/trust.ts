@@ -15,6 +15,7 @@ import { getOwnValue } from '../../checkers/core/maps.ts'
 import { quote } from '../../results/command-line.ts'
 import { backendTraits, testsProgram } from '../../results/contracts/backends.ts'
 import type { RunSpec, SystemSpec } from '../../results/contracts/run.ts'
+import { isSshSystem } from '../../results/contracts/system-kinds.ts'
 import { formatSystem } from '../../results/contracts/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { collectErrorMessages, UsageError } from '../base/errors.ts'
@@ -50,7 +51,9 @@ const COMMANDS: WorkloadName = 'commands'
 export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
   const { system = '', userSystem = system, workloadFile, workload, image, schedule, backend } = spec
   const code: ExternalCode[] = []
-  if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
+  // The arguments include the hosts, so consent to a system file is no consent to log in anywhere.
+  if (isSshSystem(userSystem)) code.push({ kind: 'system', argv: ['--system', ...formatSystem(userSystem)] })
+  else if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
   else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
   // Consent to run images in containers is no consent to run them as processes of this machine.

@@ -17,11 +17,13 @@ import {
   writeVerdict,
 } from '../../../results/store.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
+import { sanitizeText } from '../../base/foreign-text.ts'
 import { markRunAsLive } from '../../base/heartbeat.ts'
 import type { EventLog } from '../../base/recorder.ts'
 import { type JudgeInput, loadHistory, type ReportMode } from '../../judge/input.ts'
 import type { RunJudge } from '../../judge/judge.ts'
-import { sanitizeLogs, withSanitizedEvents } from '../clean-records.ts'
+import { withNotes } from '../../judge/record.ts'
+import { maskFiles, sanitizeLogs, withSanitizedEvents } from '../clean-records.ts'
 import type { StopContext } from '../stop-on-violation.ts'
 import type { EndedRun, Judged, RunLog } from './log.ts'
 
@@ -34,10 +36,13 @@ export interface FolderOptions extends Pick<StopContext, 'limits' | 'progress'> 
   /** Whether the run is judged while it is in progress, and ends at its first violation. */
   readonly stopsOnViolation: boolean
   readonly passingLog: string | undefined
+  /** Set if the folder is removed right after the run. */
+  readonly isTemporary?: boolean
 }
 
 export class FolderLog implements RunLog, Disposable {
   folder = ''
+  private input!: JudgeInput
   private readonly resources = new DisposableStack()
   /** Before the cluster is ready, there is nothing to check. */
   private wasReady = false
@@ -52,7 +57,9 @@ export class FolderLog implements RunLog, Disposable {
     this.folder = createRunFolder(this.options.store, run.id)
     this.resources.use(markRunAsLive(this.folder))
     writeRun(this.folder, run)
-    return withSanitizedEvents(new HistoryLog(join(this.folder, files.history)))
+    const log = withSanitizedEvents(new HistoryLog(join(this.folder, files.history)))
+    this.input = { path: this.folder, trueValues: log.trueValues }
+    return log
   }
 
   update(run: RunRecord): void {
@@ -62,7 +69,7 @@ export class FolderLog implements RunLog, Disposable {
 
   async watch(stop: StopContext['stop']): Promise<() => Promise<void>> {
     const stopping = this.options.stopsOnViolation ? await import('../stop-on-violation.ts') : undefined
-    const end = stopping?.watchForViolation({ ...this.options, folder: this.folder, stop })
+    const end = stopping?.watchForViolation({ ...this.options, input: this.input, stop })
     return async () => {
       const early = await end?.()
       this.rescue = early && ((whole) => stopping?.fallBackToEarlyVerdict(whole, early))
@@ -102,6 +109,14 @@ export class FolderLog implements RunLog, Disposable {
     return rescued || decodeTraffic ? this.restate(whole, rescued ?? whole.verdict) : whole
   }
 
+  async keepFiles(judged: Judged, copy: (folder: string) => Promise<readonly string[]>): Promise<Judged> {
+    const { verdict } = judged
+    if (this.options.isTemporary || (verdict.outcome === 'valid' && !hasExcusedFailure(verdict))) return judged
+    const folder = join(this.folder, files.nodeFiles)
+    const notes = await copy(folder).finally(() => existsSync(folder) && maskFiles(folder))
+    return this.restate(judged, withNotes(verdict, notes.map(sanitizeText)))
+  }
+
   restate(_: Judged, verdict: VerdictRecord): Promise<Judged> {
     return this.check({ verdict })
   }
@@ -117,7 +132,7 @@ export class FolderLog implements RunLog, Disposable {
     if (!isBrief) return
     collectErrorMessages(() => writeAtomically(folder, files.summary, `${stripVTControlCharacters(report!.text)}\n`))
     if (verdict.outcome !== 'valid' || hasExcusedFailure(verdict)) return
-    for (const name of [files.history, files.report, files.markdown, files.logs])
+    for (const name of [files.history, files.report, files.markdown, files.logs, files.nodeFiles])
       rmSync(join(folder, name), { recursive: true, force: true })
   }
 
@@ -127,6 +142,6 @@ export class FolderLog implements RunLog, Disposable {
 
   private check(input: Omit<JudgeInput, 'path'>): Promise<Judged> {
     const { judge, limits, reportMode, withActivity } = this.options
-    return judge.judge({ ...input, path: this.folder, withActivity }, limits, reportMode)
+    return judge.judge({ ...input, ...this.input, withActivity }, limits, reportMode)
   }
 }

@@ -35,6 +35,11 @@ export interface RunLog {
   append(events: readonly HistoryEvent[]): void
   /** @param reasons what has gone wrong around the run */
   judge(reasons: readonly Reason[]): Promise<Judged>
+  /**
+   * Lets `copy` put the nodes' files into a folder, if the verdict calls for that and anybody will read them.
+   * @param copy returns notes for the report
+   */
+  keepFiles?(judged: Judged, copy: (folder: string) => Promise<readonly string[]>): Promise<Judged>
   /** Replaces the verdict without judging again. */
   restate(judged: Judged, verdict: VerdictRecord): Promise<Judged>
 }

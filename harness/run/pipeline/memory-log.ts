@@ -1,11 +1,13 @@
 /** The log of a run that writes no files, which allows thousands of runs a minute. This thread judges it. */
 import type { Checker } from '../../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../../checkers/core/history/history.ts'
+import { isFromSystem } from '../../../checkers/shared/log-events.ts'
 import type { ExpectedAssertion } from '../../../results/contracts/assertions.ts'
 import type { Reason } from '../../../results/contracts/outcome.ts'
 import type { RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import type { EventLog } from '../../base/recorder.ts'
+import { ValueMasker } from '../../base/value-masker.ts'
 import { measureActivity } from '../../judge/activity.ts'
 import { measureFailovers } from '../../judge/failovers.ts'
 import { type CheckLimits, startLimits } from '../../judge/limits.ts'
@@ -13,6 +15,7 @@ import { withUserCheckers } from '../../judge/own-checkers.ts'
 import { planWorkload } from '../../judge/plan-workload.ts'
 import { judgeHistory, withReasons } from '../../judge/record.ts'
 import { listSituations, type SituationCoverage } from '../../judge/situations.ts'
+import { type Unmask, withTrueValues } from '../../judge/true-values.ts'
 import { withSanitizedEvents } from '../clean-records.ts'
 import type { EndedRun, Judged, RunLog } from './log.ts'
 
@@ -42,12 +45,23 @@ const withLastError = (verdict: VerdictRecord, events: readonly HistoryEvent[]):
   return { ...verdict, reasons: [{ ...first, message: `${first.message}; the last error: ${error}` }, ...others] }
 }
 
-const listCheckers = (run: RunRecord, catalog: Catalog): Readonly<Record<string, Checker>> =>
-  planWorkload(run, withUserCheckers(requirePlugIn('workload', catalog.workloads, run.workload), run, catalog)).checkers
+/** A simulation's events are not masked, but findings and pages store its summaries. */
+const withMaskedSummaries = (verdict: VerdictRecord, events: readonly HistoryEvent[]): VerdictRecord => {
+  if (verdict.anomalies.length === 0) return verdict
+  const masker = new ValueMasker()
+  for (const event of events) if (isFromSystem(event)) masker.mask([event.value, event.key])
+  return { ...verdict, anomalies: verdict.anomalies.map((one) => ({ ...one, summary: masker.maskText(one.summary) })) }
+}
+
+const listCheckers = (run: RunRecord, catalog: Catalog, unmask: Unmask): Readonly<Record<string, Checker>> => {
+  const workload = requirePlugIn('workload', catalog.workloads, run.workload)
+  return planWorkload(run, withUserCheckers(workload, run, catalog, unmask)).checkers
+}
 
 export class MemoryLog implements RunLog {
   private readonly events: HistoryEvent[] = []
   private history: History | undefined
+  private unmask: Unmask = (check) => check
   private run!: RunRecord
   private assertions: readonly ExpectedAssertion[] = []
 
@@ -60,7 +74,10 @@ export class MemoryLog implements RunLog {
       this.events.push(event)
     }
     const log = { append, flush: () => {}, close: () => {} }
-    return this.options.situations ? log : withSanitizedEvents(log)
+    if (this.options.situations) return log
+    const sanitized = withSanitizedEvents(log)
+    this.unmask = withTrueValues(sanitized.trueValues)
+    return sanitized
   }
 
   async save({ assertions }: EndedRun): Promise<void> {
@@ -78,11 +95,12 @@ export class MemoryLog implements RunLog {
   }
 
   async judge(reasons: readonly Reason[]): Promise<Judged> {
-    const { run, assertions, events } = this
+    const { run, assertions, events, unmask } = this
     const { catalog, limits, withActivity, situations } = this.options
     const history = await this.readHistory()
-    const found = judgeHistory(run.id, history, catalog ? listCheckers(run, catalog) : {}, startLimits(limits))
-    const verdict = withReasons(withLastError(found, events), reasons)
+    const found = judgeHistory(run.id, history, catalog ? listCheckers(run, catalog, unmask) : {}, startLimits(limits))
+    const masked = situations ? withMaskedSummaries(found, events) : found
+    const verdict = withReasons(withLastError(masked, events), reasons)
     if (!withActivity) return { verdict }
     const seen = situations?.list() ?? listSituations(history, [], assertions)
     const activity = measureActivity({ run, verdict, assertions }, history, seen)

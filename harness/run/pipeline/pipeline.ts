@@ -12,10 +12,13 @@ import { classifyError } from '../../base/classify-error.ts'
 import { realClock, withDeadline } from '../../base/clock.ts'
 import { collectErrorMessages, EnvironmentError } from '../../base/errors.ts'
 import { mapStrings } from '../../base/foreign-text.ts'
+import { succeeds } from '../../base/promises.ts'
 import { maskSecrets } from '../../base/secrets.ts'
 import { type UncaughtErrors, withUncaughtErrors } from '../../base/uncaught.ts'
 import { withReasons } from '../../judge/record.ts'
 import type { RunContext } from '../context.ts'
+import { planRunLogs } from '../logs/patterns.ts'
+import { WatchedLogs } from '../logs/watch.ts'
 import type { RunProgress } from '../progress.ts'
 import { revealOptions } from '../secret-options.ts'
 import { TestRun } from '../test-run.ts'
@@ -48,7 +51,8 @@ const STEP_MS = 120_000
 export const performRun = (options: RunOptions, log: RunLog): Promise<PerformedRun> =>
   withUncaughtErrors(async (uncaught) => {
     const { progress, signal } = options
-    const testRun = createTestRun(options, log, uncaught)
+    const nodeLogs = new WatchedLogs(options.environment, planRunLogs(options.run, options.catalog), options.run)
+    const testRun = createTestRun(options, log, uncaught, nodeLogs)
     const { reasons, handleProblem, attempt } = trackProblems(testRun, uncaught)
     progress?.start()
     const endWatch = await log.watch?.((anomaly) => testRun.stopEarly(anomaly))
@@ -62,9 +66,17 @@ export const performRun = (options: RunOptions, log: RunLog): Promise<PerformedR
     await log.save({ executed, assertions: testRun.assertions, savers: testRun.savers, attempt })
 
     const known = [...reasons]
-    const judging = log.judge(known)
+    const keepFiles = async (judged: Judged): Promise<Judged> => {
+      let noted = judged
+      await attempt("keeping the nodes' files", async () => {
+        noted = (await log.keepFiles?.(judged, (folder) => nodeLogs.keepFiles(folder))) ?? judged
+      })
+      return noted
+    }
+    const judging = nodeLogs.hasFilesToKeep ? log.judge(known).then(keepFiles) : log.judge(known)
     let kept: readonly KeptNode[] | undefined
     const leaveCluster = async (): Promise<void> => {
+      if (nodeLogs.hasFilesToKeep) await succeeds(judging)
       const isWanted = options.keepsCluster && (await judging.catch(() => undefined))?.verdict.valid === false
       if (isWanted && !signal?.aborted)
         await attempt('keeping the cluster', async () => {
@@ -117,8 +129,9 @@ const trackProblems = (testRun: TestRun, uncaught: UncaughtErrors) => {
   return { reasons, handleProblem, attempt }
 }
 
-const createTestRun = (options: RunOptions, log: RunLog, uncaught: UncaughtErrors): TestRun => {
-  const { catalog, environment, progress, signal } = options
+const createTestRun = (options: RunOptions, log: RunLog, uncaught: UncaughtErrors, logs: WatchedLogs): TestRun => {
+  const { catalog, progress, signal } = options
+  const { environment } = logs
   // The wall-clock time at which the history starts aligns the logs with it.
   const run = { ...options.run, ...(environment.origin && { clockOrigin: environment.origin.toISOString() }) }
   return new TestRun({
@@ -127,7 +140,10 @@ const createTestRun = (options: RunOptions, log: RunLog, uncaught: UncaughtError
     environment,
     catalog,
     log: log.open(run),
-    onReady: (known) => log.update?.({ ...known, options: run.options }),
+    onReady: (known) => {
+      logs.noteReady()
+      log.update?.({ ...known, options: run.options })
+    },
     onEvent: (event) => progress?.handleEvent(event),
     printLine: (line, topic) => progress?.printLine(line, topic),
     signal: signal ? AbortSignal.any([signal, uncaught.signal]) : uncaught.signal,
