@@ -1,103 +1,69 @@
 /**
- * Times the checkers: `npm run bench -- checkers [MAX_OPERATIONS] [CHECKER…]`.
+ * `npm run bench -- checkers [PATTERN] [CHECKOUT]`: times each kind of check whose row matches PATTERN, through the
+ * command line and the library, and with Porcupine where it can do the job. It needs Linux and Go. With CHECKOUT, the
+ * command line is that of another built copy of schism.
  *
- * `cpu ms` is the median CPU time of five rounds in a warm process, excluding loading. The baseline, measured in the
- * same run, is the minimum work of any checker: one scan of each event's type, process and value.
+ * Times are processor seconds of whole processes, which also read the file. `verdict` ends with the command's first
+ * output. `growth` compares with a tenth of the calls. `gap` divides the command's time by Porcupine's, or without one
+ * by 0.01 s for each megabyte; a bare start of Node is added to both floors. The worst gap comes first.
  */
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { type Case, listGeneratedCases, listPorcupineCases } from './checks/cases.ts'
+import { MAX_S, type Timing, timeCommand } from './checks/time-command.ts'
+import { formatTable } from './measure.ts'
 
-import { unlimited } from '../checkers/core/checker.ts'
-import { type History, HistoryBuilder, INVOKE } from '../checkers/core/history/history.ts'
-import { loadCatalog } from '../harness/base/catalog.ts'
-import {
-  createQueueService,
-  createRegisterService,
-  type LoadOptions,
-  type Random,
-  type SimulatedService,
-  simulateClients,
-} from './histories.ts'
-import { formatTable, measureCpuRounds, median } from './measure.ts'
+/** About the speed of `JSON.parse` on short lines. */
+const READ_S_PER_BYTE = 0.01 / 2 ** 20
 
-const ROUNDS = 5
-const sizes = [10_000, 100_000, 1_000_000]
+const root = join(import.meta.dirname, '../..')
+const [pattern = '', checkout = root] = process.argv.slice(3)
+using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
 
-interface Subject {
-  readonly name: string
-  readonly service: (random: Random) => SimulatedService
-  readonly load: Omit<LoadOptions, 'operations'>
-  readonly model?: string
-  readonly checkers: readonly string[]
+const go = (...args: readonly string[]): string =>
+  execFileSync('go', args, { cwd: join(root, 'bench/checks/porcupine'), encoding: 'utf8' }).trim()
+const porcupine = join(folder.path, 'porcupine')
+go('build', '-buildvcs=false', '-o', porcupine, '.')
+const testData = join(go('list', '-m', '-f', '{{.Dir}}', 'github.com/anishathalye/porcupine'), 'test_data')
+
+const timeNode = (...args: readonly string[]): Promise<Timing> => timeCommand(process.execPath, args)
+const bareS = (await timeNode('-e', '0')).totalS
+const totals = new Map<string, number>()
+
+const measure = async ({ name, smaller, files, isValid, model, promise, withHtml, peer }: Case) => {
+  const paths = files()
+  const options = Object.entries({ model, promise, html: withHtml && join(folder.path, 'report.html') })
+  const flags = options.flatMap(([option, value]) => (value ? [`--${option}`, value] : []))
+  const command = await timeNode(resolve(checkout, 'bin/schism.mjs'), 'check', ...paths, ...flags)
+  const isForLibrary = model !== undefined && !withHtml && paths.length === 1
+  const library = isForLibrary
+    ? await timeNode(join(import.meta.dirname, 'checks/library.js'), paths[0]!, model, promise ?? '')
+    : undefined
+  const other = peer === undefined ? undefined : await timeCommand(porcupine, [peer, ...paths])
+  const show = (timing: Timing | undefined): number | string => {
+    if (timing === undefined) return ''
+    if (timing.exitCode === null) return `> ${MAX_S}`
+    if (timing.exitCode === (isValid ? 0 : 1)) return timing.totalS
+    process.exitCode = 1
+    return `exit code ${timing.exitCode}`
+  }
+  totals.set(name, command.totalS)
+  const before = totals.get(smaller ?? '')
+  const floorS = other?.totalS ?? paths.reduce((sum, path) => sum + statSync(path).size * READ_S_PER_BYTE, 0)
+  const gap = command.totalS / (bareS + floorS)
+  const growth = before === undefined ? '' : command.totalS / before
+  return { gap, cells: [name, command.outputS, show(command), command.megabytes, growth, show(library), show(other)] }
 }
 
-const subjects: readonly Subject[] = [
-  {
-    name: 'registers, unique values',
-    service: createRegisterService({ keys: 100 }),
-    load: { clients: 20, unknownPerMille: 10 },
-    checkers: ['linearizable', 'sequential', 'bounded-staleness', 'availability', 'latency', 'stats'],
-  },
-  {
-    name: 'registers, 5 values',
-    service: createRegisterService({ keys: 10, values: 5 }),
-    load: { clients: 20 },
-    checkers: ['linearizable'],
-  },
-  {
-    name: 'registers, late replicas',
-    service: createRegisterService({ keys: 1000, lag: 200 }),
-    load: { clients: 20 },
-    checkers: [
-      'read-your-writes',
-      'monotonic-reads',
-      'monotonic-writes',
-      'writes-follow-reads',
-      'causal',
-      'causal-convergence',
-      'causal-memory',
-      'pram',
-      'sequential',
-    ],
-  },
-  {
-    name: 'queue',
-    service: createQueueService,
-    load: { clients: 10 },
-    model: 'queue',
-    checkers: ['linearizable', 'total-queue'],
-  },
-]
-
-const generateHistory = ({ service, load }: Subject, operations: number): History => {
-  const builder = new HistoryBuilder()
-  simulateClients({ ...load, operations }, service, (event) => builder.add(event))
-  return builder.build()
-}
-
-const scan = (history: History): number => {
-  const { type, process: processes, value } = history.columns
-  let invoked = 0
-  for (let at = 0; at < history.length; at++)
-    if (type[at] === INVOKE && processes[at]! >= 0 && value.at(at) !== undefined) invoked++
-  return invoked
-}
-
-const { checkers, models } = await loadCatalog()
-const [maxOperations = '1000000', ...requested] = process.argv.slice(3)
-for (const operations of sizes.filter((size) => size <= Number(maxOperations))) {
-  const rows = subjects.flatMap((subject) => {
-    const names = subject.checkers.filter((name) => requested.length === 0 || requested.includes(name))
-    if (names.length === 0) return []
-    const history = generateHistory(subject, operations)
-    const base = median(measureCpuRounds(ROUNDS, () => scan(history)))
-    return names.map((name) => {
-      const { check, against } = checkers.get(name)!
-      const judge = subject.model === undefined ? check : against?.(models.get(subject.model)!)
-      const chosen = typeof judge === 'function' ? judge : check
-      const verdict = String(chosen(history, unlimited).valid)
-      const seconds = median(measureCpuRounds(ROUNDS, () => chosen(history, unlimited)))
-      return [subject.name, name, verdict, seconds * 1e3, (seconds / operations) * 1e9, seconds / base]
-    })
-  })
-  console.log(`${operations} operations`)
-  console.log(`${formatTable(['history', 'checker', 'valid', 'cpu ms', 'ns/op', '÷ scan'], rows)}\n`)
-}
+const cases = [...listPorcupineCases(testData), ...listGeneratedCases(folder.path)]
+const rows = []
+for (const one of cases.filter(({ name }) => new RegExp(pattern).test(name))) rows.push(await measure(one))
+console.log(
+  formatTable(
+    ['', 'verdict', 'command', 'MB', 'growth', 'library', 'Porcupine', 'gap'],
+    rows.toSorted((a, b) => b.gap - a.gap).map(({ cells, gap }) => [...cells, gap]),
+  ),
+)
+console.log(`\na bare Node: ${bareS.toFixed(3)}`)

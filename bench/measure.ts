@@ -67,8 +67,14 @@ const formatCell = (value: number | string): string =>
 
 const TICKS_PER_SECOND = 100
 
-/** The processor time of all descendants that have ended (`cutime` and `cstime` in proc_pid_stat(5)). */
-export const readChildrenCpuS = (): number => {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
-  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND
+/** Adds two neighbouring fields of proc_pid_stat(5), which are numbered from 1. */
+const readStatS = (pid: number, field: number): number => {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[field - 3]) + Number(fields[field - 2])) / TICKS_PER_SECOND
 }
+
+/** The processor time of a running process (`utime` and `stime`). */
+export const readCpuS = (pid: number): number => readStatS(pid, 14)
+
+/** The processor time of all descendants that have ended (`cutime` and `cstime`). */
+export const readChildrenCpuS = (): number => readStatS(process.pid, 16)

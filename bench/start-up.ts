@@ -1,13 +1,12 @@
 /**
- * `npm run bench -- start-up [FOLDER]`: times whole commands, and compares them with a bare start of Node. FOLDER
- * contains Porcupine's etcd logs (default: those in the corpus). The commands take turns, so that a busy machine slows
- * all of them equally.
+ * `npm run bench -- start-up`: times whole commands, and compares them with a bare start of Node. The commands take
+ * turns, so that a busy machine slows all of them equally. `checkers.ts` times `schism check`.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdtempDisposableSync, readdirSync, statSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { formatTable, median, writeLines } from './measure.ts'
+import { formatTable, median } from './measure.ts'
 
 const ROUNDS = 9
 
@@ -21,35 +20,10 @@ interface Case {
 const bin = join(import.meta.dirname, '../../bin/schism.mjs')
 using folder = mkdtempDisposableSync(join(tmpdir(), 'schism-bench-'))
 
-const writeSmallHistory = (): string => {
-  const path = join(folder.path, 'small.jsonl')
-  writeLines(path, (write) => {
-    for (let value = 0; value < 25; value++)
-      for (const f of ['write', 'read'])
-        for (const type of ['invoke', 'ok']) write(JSON.stringify({ process: 0, type, f, value }))
-  })
-  return path
-}
-
-const listEtcdCases = (from: string): readonly Case[] => {
-  const logs = readdirSync(from)
-    .map((name) => join(from, name))
-    .filter((path) => path.endsWith('.log') && statSync(path).size > 0)
-  const name = `check, ${logs.length} etcd logs`
-  const verdicts = [bin, 'check', '--model', 'cas-register', '--json', ...logs]
-  return [
-    { name: `${name}, verdicts and proofs`, argv: verdicts, goal: 5 },
-    { name: `${name}, reports with all levels`, argv: [bin, 'check', ...logs] },
-  ]
-}
-
 const simulation = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']
-const etcd = process.argv[3] ?? join(import.meta.dirname, '../../corpus/histories/porcupine/jepsen-etcd')
 const cases: readonly Case[] = [
   { name: 'node -e 0', argv: ['-e', '0'] },
   { name: '--help', argv: [bin, '--help'], goal: 4 },
-  { name: 'check, one small history', argv: [bin, 'check', writeSmallHistory()], goal: 4 },
-  ...listEtcdCases(etcd),
   { name: 'test, simulated second', argv: [bin, 'test', ...simulation, '--store', folder.path] },
 ]
 

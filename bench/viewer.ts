@@ -151,7 +151,7 @@ const generateReport = async (kind: Kind, operations: number, path: string): Pro
 }
 
 const verdict: VerdictRecord = {
-  version: 2,
+  version: 3,
   input: 'bench',
   valid: true,
   anomalies: [],

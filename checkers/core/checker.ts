@@ -30,6 +30,8 @@ export interface Anomaly {
    * indented.
    */
   readonly reasoning?: readonly string[]
+  /** The report in the node's log that shows it, with the beginning of its stack trace. */
+  readonly log?: readonly string[]
   /** The node that misbehaved, if the anomaly is about one. */
   readonly node?: string
   /**
@@ -93,6 +95,8 @@ export const unknownCodes = [
   'fault-unnoticed',
   /** The checker needs unique values, and one was written more than once. */
   'duplicate-writes',
+  /** A stored history has masks in place of secrets, and a user's checker may need the true values. */
+  'masked-values',
   /** The history lacks the end of the run: the run was killed or interrupted, it failed, or the file was cut off. */
   'incomplete-run',
   /** The system did not fully serve after the last heal, but the evidence is too weak for a violation. */
@@ -256,6 +260,8 @@ export interface CheckerPlugin {
   readonly check: Checker<Call>
   /** Restricts a user's checker to runs whose workload has this data type. */
   readonly dataType?: string
+  /** For a user's checker: the lines of the nodes' logs that a run records for it. */
+  readonly logs?: RegExp
   /** Present if the checker has options (`--option NAME=VALUE`). */
   readonly configurable?: Configurable
   /**

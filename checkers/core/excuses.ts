@@ -63,9 +63,30 @@ export const excuses = {
     needs: 'the fault has damaged the files of that node, or the assertion is about an I/O error there',
     isForFailure: true,
   },
+
+  // Logs
   'alarming-log-line': {
-    says: 'a log reports a panic, a data race or damaged data',
-    needs: 'the process went on, or its exit has an excuse of its own',
+    says: 'a log reports a panic or another alarming event',
+    needs: 'the process went on, and no pattern of --fail-on-log matches the line',
+    isForFailure: true,
+  },
+  'logged-corruption': {
+    says: 'a log reports damaged data',
+    needs: 'no pattern of --fail-on-log matches the line',
+    isForFailure: true,
+  },
+  'ignored-log-line': {
+    says: 'a line of a log was ignored',
+    needs: 'a pattern of --ignore-log, the system or the test matches it or its stack trace; a crash still counts',
+  },
+  'echoed-log-line': {
+    says: "a log repeats a client's value that looks like a failure",
+    needs: 'a client has sent the text, and the line has no match without it',
+  },
+  'log-line-after-fault': {
+    says: 'a node logged a failure that a fault has caused',
+    needs:
+      'damaged or deleted data of that node, an I/O error after a fault of its disk, or an excused stop; no sanitizer',
     isForFailure: true,
   },
 

@@ -24,6 +24,7 @@ export const mistakes = [
   'null-answers',
   'other-keys',
   'check-threw',
+  'membership-hooks',
 ] as const
 export type Mistake = (typeof mistakes)[number]
 

@@ -32,6 +32,13 @@ export const withRules = <C extends Call = Call>(
 
 export const asMainRule = (rule: Rule): Rule => ({ ...rule, isMain: true })
 
+/** Makes one rule of a checker a main rule, because the promise is about that rule. */
+export const withMainRule = (name: string, check: Checker): Checker =>
+  withRules(
+    check.rules?.map((rule) => (rule.name === name ? asMainRule(rule) : rule)),
+    check,
+  )
+
 /** For the last rule of a checker: it gets every anomaly that no earlier rule describes. */
 export const MATCH_ANY_ANOMALY = (): boolean => true
 

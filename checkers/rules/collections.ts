@@ -139,6 +139,13 @@ export const convergenceRules = defineRules(
   },
 )
 
+/** All that a session guarantee says about the end of a run. A write may lose against any other write of its key. */
+export const replicationRule: Rule = {
+  ...convergenceRules.lost,
+  says: 'in the end, each replica has a write of every key whose write was acknowledged',
+  broken: 'left a replica without any write of a key',
+}
+
 export const crdtRules = defineRules(
   { source: 'Shapiro, Preguiça, Baquero and Zawirski 2011', isOfModel: true },
   {

@@ -15,6 +15,31 @@ export const checkLimits = (limits: Limits, bytes: number): void => {
   if (reason !== undefined) throw new LimitExceededError(reason)
 }
 
+/**
+ * Limits that also count the steps of searches, which are the only work that can take exponential time. A step is one
+ * configuration. Unlike time, steps are the same on a busy host.
+ */
+export interface SearchLimits extends Limits {
+  /** Counts steps. Returns the reason if searches must stop. */
+  readonly spend?: (steps: number) => string | undefined
+}
+
+/** @throws LimitExceededError */
+export const spendSteps = (limits: SearchLimits, steps: number): void => {
+  const reason = limits.spend?.(steps)
+  if (reason !== undefined) throw new LimitExceededError(reason)
+}
+
+/** Adds a budget of steps for all searches together. It does not stop any other work. */
+export const withSearchBudget = (limits: SearchLimits, budget: number): SearchLimits => {
+  let left = budget
+  const spend = (steps: number): string | undefined => {
+    left -= steps
+    return limits.spend?.(steps) ?? (left < 0 ? 'the search has used its budget' : undefined)
+  }
+  return { ...limits, spend }
+}
+
 /** Runs `work`; if it exceeds the limits, returns the result of `otherwise` instead. */
 export const withLimitFallback = <T>(work: () => T, otherwise: () => T): T => {
   try {

@@ -1,6 +1,9 @@
 /** Tunes V8 for processes that run much code briefly. */
+import { enableCompileCache } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
+import { tryOr } from '../../checkers/core/try-or.ts'
+import { cacheFolder } from './cache-folder.ts'
 
 /** Call it before most modules are loaded. */
 export const tuneV8 = (): void => {
@@ -8,4 +11,12 @@ export const tuneV8 = (): void => {
   setFlagsFromString('--semi-space-growth-factor=32')
   // On a small machine, the collector's threads only take the cores of other runs.
   if (availableParallelism() <= 4) setFlagsFromString('--no-parallel-scavenge')
+}
+
+/**
+ * Keeps the compiled code of the modules that load from now on. Node's default folder is one that all users share.
+ * Without a folder to write to, the command only starts more slowly.
+ */
+export const cacheCompiledCode = (): void => {
+  tryOr(undefined, () => enableCompileCache(cacheFolder('compiled')))
 }

@@ -43,6 +43,10 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   // Clients, promises and backends
   postgres: 'pg psql postgresql',
   linearizable: 'strong atomic linear strict',
+  'read-your-writes': 'ryw read-my-writes read-own-writes',
+  pram: 'fifo',
+  eventual: 'eventual-consistency eventually-consistent',
+  causal: 'causal-consistency',
   sim: 'simulation simulator simulated',
   'virtual-time': 'virtual deterministic lockstep',
   docker: 'container containers podman compose',

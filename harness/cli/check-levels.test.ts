@@ -50,7 +50,7 @@ describe('transactions', () => {
   })
 
   test.each([
-    [['-c', 'serialisable'], /unknown consistency "serialisable"; did you mean "serializable"\?/],
+    [['-c', 'serialisable'], /--promise serialisable: unknown; did you mean "serializable"\?/],
     [
       ['--version-order', 'wfr-keys'],
       /--version-order: not needed, because the reads of list-append contain the version order/,

@@ -1,5 +1,5 @@
 /** `schism check` on histories from other tools: options, limits and messages. */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
@@ -197,8 +197,8 @@ describe('the default model', () => {
     expect(await notes(set, '--model', 'set')).toEqual([])
   })
 
-  test('is multi-register for transactions on registers, with a note that suggests rw-register', async () => {
-    const path = file('moment.edn', [ok(0, 'txn', '[[:w 1 1] [:r 2 nil]]')])
+  test('is multi-register for transactions that repeat a value, with a note that suggests rw-register', async () => {
+    const path = file('moment.edn', [ok(0, 'txn', '[[:w 1 1] [:r 2 nil]]'), ok(0, 'txn', '[[:w 1 1]]')])
     const { stdout } = await schism('check', path)
     expect(stdout.replace(/\s+/g, ' ')).toContain(
       'note model inferred from the operations: multi-register; --model rw-register checks isolation levels',
@@ -272,9 +272,9 @@ describe('schism check on several files', () => {
     [
       'an unknown level',
       ['--promise', 'linearisable'],
-      /unknown consistency "linearisable"; did you mean "linearizable"\?/,
+      /--promise linearisable: unknown; did you mean "linearizable"\?/,
     ],
-    ['a checker as a level', ['--promise', 'stats'], /--promise stats: stats is a checker, not a consistency level/],
+    ['a checker as a level', ['--promise', 'stats'], /--promise stats: stats is a checker, not a promise/],
     [
       'a level of a checker',
       ['--model', 'stats', '--promise', 'sequential'],
@@ -336,8 +336,11 @@ describe('many files', () => {
 
   test('are still checked if an option does not fit one of them', async () => {
     const lists = file('lists.edn', [ok(0, 'txn', '[[:append 1 1]]')])
-    const { exitCode, stdout, stderr } = await schism('check', lists, stale, '--promise', 'linearizable')
-    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`${lists}: unknown consistency`)])
+    const { exitCode, stdout, stderr } = await schism('check', lists, stale, '--promise', 'read-after-write')
+    expect([exitCode, stderr]).toEqual([
+      1,
+      expect.stringContaining(`${lists}: --promise read-after-write: no isolation level`),
+    ])
     expect(stdout).toContain('2 histories: 0 valid, 1 violation, 0 unknown, 1 error')
   })
 
@@ -360,16 +363,14 @@ describe('many files', () => {
   })
 })
 
-test('checking a run folder also checks availability and adds notes about the logs', async () => {
+test('checking a run folder also checks availability', async () => {
   const store = join(folder, 'runs')
   const options = ['--backend', 'sim', '--time-limit', '3', '--seed', '1', '--store', store]
   await schism('test', 'raft', '--workload', 'register', ...options)
   const run = join(store, 'latest')
-  appendFileSync(join(run, 'logs', 'n1.log'), '0.1 panic: index out of range\n')
   const [result] = (await judged(run)).results
   expect(Object.keys(result.checkers).toSorted()).toEqual(expect.arrayContaining(['availability', 'linearizable']))
   expect(result.checkers.availability.stats).toBeDefined()
-  expect(result.notes).toContainEqual(expect.stringMatching(/^panic: 1 line.*n1\.log/))
 
   // Checking a run again preserves its infrastructure failure.
   const path = join(run, 'verdict.json')

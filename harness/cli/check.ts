@@ -14,10 +14,9 @@ import { messageOf, UsageError } from '../base/errors.ts'
 import { CoreSemaphore } from '../executor/slots.ts'
 import { describeOutcomes } from '../judge/conclusions.ts'
 import type { CheckerChoice, JudgeInput } from '../judge/input.ts'
-import { withReport } from '../judge/judge.ts'
-import { JudgePool } from '../judge/pool.ts'
+import { JudgePool, withReport } from '../judge/pool.ts'
 import type { JudgeResult } from '../judge/worker.ts'
-import { delayMoreThreads } from './check-threads.ts'
+import { createMainThreadJudge } from './check-threads.ts'
 import { type Arguments, defineCommand, printJson, splitLists, warn } from './command.ts'
 import { findHistory, historyArgument } from './history-argument.ts'
 import {
@@ -50,7 +49,8 @@ const options = {
   promise: {
     ...several,
     summary:
-      'guarantee to check: linearizable (default), sequential, eventual, …; for transactions an isolation level; or all',
+      'guarantee to check: linearizable (default), causal, read-your-writes, bounded-staleness:500ms, eventual, an ' +
+      'isolation level or another of "schism list promises"; or all',
     alias: 'c',
   },
   'failed-cas': {
@@ -127,9 +127,11 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     const options = { limits, output, budgetMs: args.budget, signal } as const
     return printVerdicts([followHistory(inputs, options)], output, args)
   }
-  using pool = new JudgePool(limits, output === 'json' ? 'verdict' : 'report', threads)
+  const reportMode = output === 'json' ? 'verdict' : 'report'
+  using pool = new JudgePool(limits, reportMode, threads)
   const slots = new CoreSemaphore(threads)
-  if (args.budget === undefined) delayMoreThreads(slots, threads, paths)
+  const judgeHere = await createMainThreadJudge(inputs, limits, reportMode)
+  const early = inputs.length === 1 && output === 'report' ? new EarlyHeadline() : undefined
   const end = monotonicMs() + (args.budget ?? Number.POSITIVE_INFINITY)
   let hasViolation = false
   const check = async (input: JudgeInput, nth: number): Promise<JudgeResult> => {
@@ -139,14 +141,32 @@ async function checkHistories(args: CheckArguments, signal: AbortSignal): Promis
     if (leftMs <= 0) return { verdict: makeUnjudgedVerdict(input.path, { code: 'not-run', message }) }
     // Inputs start in their order, so the first violation starts before any other is known.
     const isHeadlineOnly = output === 'headline' || (isList(args) && hasViolation)
-    const judged = await pool.judge({ ...input, isHeadlineOnly }, Math.min(limits.timeoutMs, leftMs))
+    const task = { ...input, isHeadlineOnly }
+    const timeoutMs = Math.min(limits.timeoutMs, leftMs)
+    const judged =
+      (await judgeHere(task, timeoutMs, early?.print)) ?? (await pool.judge(task, timeoutMs, reportMode, early?.print))
     hasViolation ||= judged.verdict.outcome === 'violation'
     return judged
   }
   const checks = inputs.map((input, nth) => slots.use(1, () => check(input, nth)))
-  const conclusions = await printVerdicts(isolateUsageErrors(checks, paths), output, args)
+  const conclusions = await printVerdicts(isolateUsageErrors(checks, paths), output, args, early)
   savePage?.(await checks[0]!, output === 'report')
   return conclusions
+}
+
+/** The headline of a violation is printed as soon as it is certain, and the rest of the report when it is ready. */
+class EarlyHeadline {
+  private printed = ''
+
+  readonly print = (text: string): void => {
+    if (this.printed !== '') return
+    console.log(text)
+    this.printed = `${text}\n`
+  }
+
+  omitFrom(report: string): string {
+    return report.startsWith(this.printed) ? report.slice(this.printed.length) : report
+  }
 }
 
 /** An option may fit some histories and not others. It ends the command only if all of them refuse it alike. */
@@ -181,6 +201,7 @@ const printVerdicts = async (
   all: readonly Promise<JudgeResult>[],
   how: 'json' | 'report' | 'headline',
   args: CheckArguments,
+  early?: EarlyHeadline,
 ): Promise<readonly Conclusion[]> => {
   // The first failure ends the command. Later ones must not raise an unhandled rejection.
   for (const one of all) one.catch(() => {})
@@ -196,7 +217,7 @@ const printVerdicts = async (
       const text = args.verbose ? report.text : (await import('../judge/report.ts')).formatBriefly(report)
       const gap = results.length > 1 ? '\n' : ''
       const headline = text.split('\n\n')[0]!
-      if (how === 'report' && !isList(args)) console.log(gap + text)
+      if (how === 'report' && !isList(args)) console.log(gap + (early?.omitFrom(text) ?? text))
       else console.log(all.length > 1 ? formatListEntry(headline, verdict) : headline)
       if (verdict.outcome === 'violation') firstViolation ??= text
     }

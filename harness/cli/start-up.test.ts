@@ -48,12 +48,34 @@ test('--help loads no command', () => {
   expect(own.length).toBeLessThan(25)
 })
 
-test('check loads no schemas and few files, and runs the checkers on a worker thread', () => {
+test('check loads no schemas and few files, and starts no thread for a small history', () => {
   const { threads, packages, own } = listLoaded('check', writeHistory('a.jsonl'))
-  expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'piscina', 'shlex'])
+  expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'shlex'])
   expect(own.filter((url) => url.endsWith('/zod.js'))).toEqual([])
   expect(own.length).toBeLessThan(90)
-  expect(threads).toBe(2)
+  expect(threads).toBe(1)
+})
+
+const model = 'export default { init: 0, step: (_, { value }) => ({ state: value, result: value }) }'
+writeFileSync(join(folder, 'model.mjs'), model)
+
+test.each([
+  ["a user's model", '--model=./model.mjs'],
+  ['a low limit of memory', '--memory=100MB'],
+])('check uses a thread that it can stop for %s', (_, option) => {
+  expect(listLoaded('check', writeHistory('a.jsonl'), option).threads).toBe(2)
+})
+
+test('check keeps its compiled code in the cache, and works without one', () => {
+  const checkWith = (cache: string): string =>
+    execFileSync(process.execPath, [join(root, 'bin/schism.mjs'), 'check', writeHistory('a.jsonl')], {
+      cwd: folder,
+      env: { ...process.env, XDG_CACHE_HOME: cache, NODE_COMPILE_CACHE: '', NODE_DISABLE_COMPILE_CACHE: undefined },
+      encoding: 'utf8',
+    })
+  const cache = createTestFolder()
+  expect(checkWith(cache)).toBe(checkWith(join(folder, 'a.jsonl')))
+  expect(readdirSync(join(cache, 'schism/compiled'), { recursive: true }).length).toBeGreaterThan(10)
 })
 
 test('a simulation with your own workload loads no drivers, and no module a second time', () => {

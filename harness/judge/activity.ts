@@ -9,7 +9,7 @@ import {
   type Json,
   readEpisodes,
 } from '../../checkers/shared/fault-events.ts'
-import { readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { isRefusedCommand, readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
 import { backendTraits } from '../../results/contracts/backends.ts'
 import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
@@ -69,7 +69,7 @@ export const measureActivity = (
   history: History,
   situations: readonly string[],
 ): Activity => {
-  const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
+  const installed = readEpisodes(history).filter((one) => one.installedAt !== undefined && !isRefusedCommand(one))
   // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
   const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasSlowFaults ? 'all' : 'unfired')
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))

@@ -10,39 +10,54 @@ import { OptionError } from './choose.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
+import type { FollowUp } from './limits.ts'
 import { noteIndefiniteFailure, noteMismatchedTypes } from './recording-mistakes.ts'
 import { selectCheckers } from './select.ts'
 
+/** Checks the history again with other settings. */
+const checkAgain = async (
+  input: JudgeInput,
+  choice: CheckerChoice,
+  history: History,
+  run: FollowUp,
+  proofs: Pick<Limits, 'isProofUnread'> = { isProofUnread: true },
+): Promise<readonly Verdict[]> => {
+  const checkers = Object.values(await selectCheckers({ ...input, choice }))
+  return run((limits) => checkers.map((check) => check(history, { ...limits, ...proofs })))
+}
+
 /**
- * Adds notes on the assumptions behind a violation. If the user did not choose the model (`asked`) and the history
- * satisfies a weaker model with the same operations, the verdict is unknown.
+ * Makes a violation unknown if the user did not choose the model (`asked`), and the history satisfies a weaker model
+ * with the same operations. This decides the verdict, so `run` must not have a budget.
  */
-export const noteAssumptions = async (
+export const doubtModel = async (
   asked: CheckerChoice | undefined,
   input: JudgeInput,
   history: History,
   verdict: VerdictRecord,
-  limits: Limits,
+  run: FollowUp,
+): Promise<VerdictRecord> => {
+  const other = verdict.valid === false ? findWeakerModel(asked, input.choice) : undefined
+  if (other === undefined || combineVerdicts(await checkAgain(input, other, history, run)) === false) return verdict
+  const message =
+    `the operations fit two models: --model ${input.choice!.model} finds a violation ` +
+    `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
+  return { ...makeUnjudgedVerdict(verdict.input, { code: 'ambiguous-model', message }), notes: verdict.notes }
+}
+
+/** Adds notes on the assumptions behind a violation. A note is left out if its check exceeds the budget. */
+export const noteAssumptions = async (
+  input: JudgeInput,
+  history: History,
+  verdict: VerdictRecord,
+  followUp: FollowUp,
 ): Promise<VerdictRecord> => {
   const { choice } = input
   if (verdict.valid !== false || choice?.model === undefined) return verdict
-  const checkWith = async (other: CheckerChoice, within = limits): Promise<readonly Verdict[]> =>
-    Object.values(await selectCheckers({ ...input, choice: other })).map((check) => check(history, within))
-  const judgedBy: JudgedBy = async (other) =>
-    combineVerdicts(await checkWith(other, { ...limits, isProofUnread: true }))
-  const other = findWeakerModel(asked, choice)
-  if (other !== undefined && (await judgedBy(other)) !== false) {
-    const message =
-      `the operations fit two models: --model ${choice.model} finds a violation ` +
-      `(${verdict.anomalies[0]?.summary}), ${describeChoice(other)} finds none`
-    return {
-      ...makeUnjudgedVerdict(verdict.input, { code: 'ambiguous-model', message }),
-      notes: verdict.notes,
-    }
-  }
+  const judgedBy: JudgedBy = async (other) => combineVerdicts(await checkAgain(input, other, history, followUp))
   const doubts = [
     await doubtOnFailures(choice, history, judgedBy),
-    await doubtOnBeginning(choice, history, verdict, checkWith),
+    await doubtOnBeginning(choice, history, verdict, (other) => checkAgain(input, other, history, followUp, {})),
     noteIndefiniteFailure(history),
     noteMismatchedTypes(history),
   ].filter((doubt) => doubt !== undefined)
@@ -57,7 +72,13 @@ export const findWeakerModel = (
   asked: CheckerChoice | undefined,
   choice: CheckerChoice | undefined,
 ): CheckerChoice | undefined =>
-  asked?.model === undefined && choice?.model !== undefined ? weakerModels[choice.model] : undefined
+  asked?.model === undefined && choice?.model !== undefined && !asked?.consistency?.some(isAboutDelivery)
+    ? weakerModels[choice.model]
+    : undefined
+
+/** Such a promise already chooses the weaker model, and may add rules to it. */
+const isAboutDelivery = (promise: string): boolean =>
+  ['eventual', 'exactly-once', 'at-least-once', 'best-effort'].includes(promise)
 
 /** Formats a choice as command-line options. */
 const describeChoice = ({ model, options = {} }: CheckerChoice): string =>

@@ -7,6 +7,12 @@ import { getOwnValue } from '../../checkers/core/maps.ts'
 import { configureModel, type Model, UnsupportedOperationError } from '../../checkers/core/model.ts'
 import type { DeclaredValues, OptionDeclarations } from '../../checkers/core/options.ts'
 import casRegister from '../../checkers/models/cas-register.ts'
+import {
+  type ConsistencyModel,
+  consistencyModels,
+  findIsolationLevel,
+  listEquivalentPromises,
+} from '../../checkers/shared/promises.ts'
 import { unknownIfVacuous } from '../../checkers/weak-consistency/unknown-if-vacuous.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { UsageError } from '../base/errors.ts'
@@ -16,6 +22,8 @@ import type { OptionTexts } from '../plugin/options.ts'
 import { builtInCheckers, builtInModels } from './built-in.ts'
 import type { CheckerChoice } from './input.ts'
 import { omitRealTimeLevelsFromStats, STRONGEST_ISOLATION } from './no-real-time.ts'
+import type { PromiseSubject } from './promise-checkers.ts'
+import { readPromise, suggestNearestPromise } from './read-promise.ts'
 
 /** An error in the command-line options themselves, as opposed to an error in one input file. */
 export class OptionError extends UsageError {}
@@ -45,12 +53,13 @@ export const chooseCheckers = async (
     }
   }
   const model = own ?? (await loadModel(name))
-  if (model === undefined) throw await notAModelError(name, modelOption(choice))
-  const [option] = Object.keys(choice.options ?? {})
-  if (option !== undefined)
-    throw new OptionError(`--option ${option}: ${name} is a model, and only checkers have options`)
-  return levels(choice.consistency ?? [DEFAULT], applyModelSettings(model, choice))
+  if (model === undefined && (plugIn === undefined || choice.consistency === undefined))
+    throw await notAModelError(name, modelOption(choice))
+  return choosePromised(choice, model)
 }
+
+/** Whether `--model` names a file. No built-in name has a dot. */
+export const isModelFile = (name: string): boolean => /[./\\]/.test(name)
 
 /** Applies the chosen options to a checker. */
 const configureChecker = (name: string, { check, configurable }: CheckerPlugin, choice: CheckerChoice): Checker => {
@@ -104,18 +113,25 @@ const selectIsolationCheckers = async (
     )
   if (choice.failedCas !== undefined) return undefined
   const levels = (consistency ?? [ALL_LEVELS]).map((level) => {
-    const at = level !== ALL_LEVELS ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
-    const checker = applyOption('initial', () =>
-      isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }),
+    const at = level !== ALL_LEVELS ? toIsolationLevel(level, name) : hasRealTime ? STRONGEST : STRONGEST_ISOLATION
+    const checker = applyOption(
+      'initial',
+      () => isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) })!,
     )
-    if (checker === undefined)
-      throw new OptionError(
-        `unknown consistency ${JSON.stringify(level)}${formatDidYouMean(level, [...isolation.levels, ALL_LEVELS])}`,
-      )
     const title = consistency === undefined ? name : level === ALL_LEVELS ? SPECTRUM : level
     return [title, hasRealTime ? checker : omitRealTimeLevelsFromStats(checker)] as const
   })
   return Object.fromEntries(levels)
+}
+
+/** @throws OptionError if no isolation level is equivalent to the promise */
+const toIsolationLevel = (text: string, checker: string): string => {
+  const promise = requirePromise(text)
+  const find = (one: ConsistencyModel) => listEquivalentPromises(one).find((name) => findIsolationLevel(name) === name)
+  const level = find(promise)
+  if (level !== undefined) return level
+  const hint = suggestNearestPromise(promise, (other) => find(other) !== undefined)
+  throw new OptionError(`--promise ${promise}: no isolation level, and ${checker} judges transactions${hint}`)
 }
 
 /** The error for a name that is not a model. */
@@ -131,7 +147,9 @@ export const notAModelError = async (name: string, option: string | undefined): 
 }
 
 const checkerWithoutOption = (name: string, option: string | undefined): OptionError =>
-  new OptionError(`--${option}: only works with models, and ${name} is a checker`)
+  new OptionError(
+    `--${option}: only works with models, and ${name} is a checker; leave it out to check the rules of ${name}`,
+  )
 
 /** Returns the first option in the user's choice that applies only to models, such as `--promise`. */
 const modelOption = ({ consistency, failedCas, initial, initials }: CheckerChoice): string | undefined => {
@@ -164,17 +182,69 @@ const applyOption = <T>(option: string, make: () => T): T => {
   }
 }
 
-/** Creates a checker for each named consistency level. The name `all` selects every level. */
-const levels = async (names: readonly string[], model: Model): Promise<Readonly<Record<string, Checker>>> => {
-  if (names.includes(ALL_LEVELS)) return everyLevel(model)
-  const checkers = await Promise.all(
-    names.map(async (name) => {
-      const level = await against(name, model)
-      if (typeof level === 'function') return [name, level] as const
-      throw new OptionError(level ?? (await unknownLevel(name)))
-    }),
+/** Creates the checkers of each promise. The name `all` selects every level. @throws OptionError */
+const choosePromised = async (
+  choice: CheckerChoice & { readonly model: string },
+  plain: Model | undefined,
+): Promise<Readonly<Record<string, Checker>>> => {
+  const { model: name, consistency = [DEFAULT], options = {} } = choice
+  const model = plain && applyModelSettings(plain, choice)
+  const [option] = Object.keys(options).filter((one) => one !== 'settle' || choice.consistency === undefined)
+  if (option !== undefined)
+    throw new OptionError(`--option ${option}: ${name} is a model, and only checkers have options`)
+  if (consistency.includes(ALL_LEVELS)) {
+    if (model === undefined) throw await notAModelError(name, 'promise')
+    return everyLevel(model)
+  }
+  const settleMs = parseCheckerOptions({ settle: settleOption }, options).settle as number
+  const subject = { name, model, beginning: initialStates(choice), settleMs }
+  const checkers: Record<string, Checker> = {}
+  for (const text of consistency) {
+    const promise = requirePromise(text)
+    const found = await findPromised(promise, subject)
+    if (found === undefined) throw await refusePromise(promise, subject)
+    // Two promises may need the same checker with other settings.
+    for (const [title, check] of Object.entries(found))
+      checkers[title in checkers ? `${title} ${promise}` : title] = check
+  }
+  return checkers
+}
+
+const settleOption = { type: 'duration', summary: '', unit: 'ms', min: 0, max: 86_400_000, default: 10_000 } as const
+
+const requirePromise = (text: string): ConsistencyModel => {
+  const read = readPromise(text, [ALL_LEVELS])
+  if ('promise' in read) return read.promise
+  const isChecker = Object.hasOwn(builtInCheckers, text) && text !== 'bounded-staleness'
+  throw new OptionError(
+    `--promise ${text}: ${isChecker ? `${text} is a checker, not a promise; use --model ${text}` : read.problem}`,
   )
-  return Object.fromEntries(checkers)
+}
+
+/** The checker that has the name of the promise or of an equivalent one, or else those of the data type. */
+const findPromised = async (
+  promise: ConsistencyModel,
+  subject: PromiseSubject,
+): Promise<Readonly<Record<string, Checker>> | undefined> => {
+  const { model } = subject
+  for (const name of listEquivalentPromises(promise)) {
+    const level = model && (await loadChecker(name))?.against?.(model)
+    if (typeof level === 'function') return { [name]: await withFallbackLevels(name, level, model) }
+  }
+  const { createPromiseCheckers } = await import('./promise-checkers.ts')
+  return applyOption('initial', () => createPromiseCheckers(promise, subject))
+}
+
+const refusePromise = async (promise: ConsistencyModel, subject: PromiseSubject): Promise<OptionError> => {
+  const { name, model } = subject
+  const found = await Promise.all(consistencyModels.map((other) => findPromised(other, subject)))
+  if (found.every((checkers) => checkers === undefined)) return notAModelError(name, 'promise')
+  const what =
+    findIsolationLevel(promise) === promise && promise !== 'causal'
+      ? 'an isolation level, which only works with --model list-append or rw-register'
+      : `the operations of ${model?.name ?? name} do not show that guarantee`
+  const hint = suggestNearestPromise(promise, (other) => found[consistencyModels.indexOf(other as never)] !== undefined)
+  return new OptionError(`--promise ${promise}: ${what}${hint}`)
 }
 
 /** The value of `--promise` that selects every level. The `spectrum` checker implements it. */
@@ -187,23 +257,13 @@ const defaultModel = casRegister as Model
 const STRONGEST = 'strict-serializable'
 
 const everyLevel = async (model: Model): Promise<Readonly<Record<string, Checker>>> => {
-  const spectrum = await against(SPECTRUM, model)
-  if (typeof spectrum === 'function') return { [SPECTRUM]: spectrum }
+  const spectrum = (await loadChecker(SPECTRUM))!.against!(model)
+  if (typeof spectrum === 'function') return { [SPECTRUM]: unknownIfVacuous(spectrum, model) }
   const levels = [...(await loadAllCheckers())].flatMap(([name, plugIn]) => {
     const level = plugIn.against?.(model)
     return typeof level === 'function' ? [[name, unknownIfVacuous(level, model)] as const] : []
   })
   return Object.fromEntries(levels)
-}
-
-/**
- * Creates the checker of a consistency level for a model. Returns an error message if the level does not support the
- * model, and undefined if `name` is not a level.
- */
-const against = async (name: string, model: Model): Promise<Checker | string | undefined> => {
-  const level = (await loadChecker(name))?.against?.(model)
-  if (typeof level === 'string') return `--promise ${name}: ${level}`
-  return level && withFallbackLevels(name, level, model)
 }
 
 /**
@@ -216,16 +276,6 @@ const withFallbackLevels = async (name: string, level: Checker, model = defaultM
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
   const { withLevelFallback: atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
   return unknownIfVacuous(atLevel(name, level, model), model)
-}
-
-const unknownLevel = async (name: string): Promise<string> => {
-  const checkers = await loadAllCheckers()
-  const known = [...checkers].filter(([, { against }]) => against !== undefined)
-  const names = [...known.map(([name]) => name), ALL_LEVELS]
-  if (checkers.has(name)) return `--promise ${name}: ${name} is a checker, not a consistency level`
-  if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))
-    return `--promise ${name}: an isolation level, which only works with --model list-append or rw-register`
-  return `unknown consistency ${JSON.stringify(name)}${formatDidYouMean(name, names)}`
 }
 
 const loadChecker = async (name: string): Promise<CheckerPlugin | undefined> =>

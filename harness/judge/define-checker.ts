@@ -6,6 +6,8 @@ import type { Anomaly, CheckerPlugin, Limits, Verdict } from '../../checkers/cor
 import type { Call, History } from '../../checkers/core/history/history.ts'
 import { MATCH_ANY_ANOMALY, type Rule, withRules } from '../../checkers/core/rule.ts'
 import { successfulOperations } from '../../checkers/rules/situations.ts'
+import { findObservations } from '../../checkers/shared/fault-events.ts'
+import type { LogLine } from '../../checkers/shared/log-events.ts'
 import { asDefinition } from '../base/define.ts'
 import { messageOf } from '../base/errors.ts'
 import type { DataType, DataTypes } from '../plugin/data-types.ts'
@@ -15,8 +17,10 @@ export interface CheckerDeclaration<T extends DataType | undefined> {
   readonly summary: string
   /** Restricts the checker to workloads of this data type, and gives `history` its type. Default: all workloads. */
   readonly dataType?: T
+  /** Selects the lines of the nodes' logs that `check` gets, in the order of their times. */
+  readonly logs?: RegExp
   /** A pure, synchronous function. The `ops` of an anomaly are the `index` fields of invocations. */
-  check(history: History<T extends DataType ? DataTypes[T] : Call>, limits: Limits): Verdict
+  check(history: History<T extends DataType ? DataTypes[T] : Call>, limits: Limits, lines: readonly LogLine[]): Verdict
 }
 
 /**
@@ -45,14 +49,18 @@ export interface CheckerDeclaration<T extends DataType | undefined> {
 export const defineChecker = <T extends DataType | undefined = undefined>({
   summary,
   dataType,
+  logs,
   check,
 }: CheckerDeclaration<T>): CheckerPlugin =>
   asDefinition('checker', {
     summary,
     ...(dataType !== undefined && { dataType }),
+    ...(logs !== undefined && { logs }),
     check: withRules([describeRule(summary)], (history: History, limits: Limits): Verdict => {
+      const lines = logs === undefined ? [] : findLines(history, logs)
+      if (typeof lines === 'string') return unknown(`lacks its lines of the logs: ${lines}`)
       try {
-        const verdict = check(history as never, limits)
+        const verdict = check(history as never, limits, lines)
         const problem = findProblem(verdict)
         return problem === undefined ? verdict : unknown(problem)
       } catch (error) {
@@ -60,6 +68,12 @@ export const defineChecker = <T extends DataType | undefined = undefined>({
       }
     }),
   })
+
+/** Returns the lines that the run has recorded for a pattern, or why there are none. */
+const findLines = (history: History, logs: RegExp): readonly LogLine[] | string => {
+  const found = findObservations(history, 'log-lines').find(({ pattern }) => pattern === String(logs))
+  return found === undefined ? `the history has no record of ${logs}` : (found.gap ?? found.lines)
+}
 
 /** The summary of a user's checker is its one rule. */
 const describeRule = (summary: string): Rule => ({

@@ -11,7 +11,7 @@ export const measureFailovers = (history: History): readonly number[] => {
   const successes = [...history].flatMap(({ process, type, time }) =>
     process !== 'nemesis' && type === 'ok' ? [time] : [],
   )
-  const episodes = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
+  const episodes = readEpisodes(history).filter((one) => one.installedAt !== undefined && !one.effects.isCommand)
   return episodes.flatMap((episode) => {
     if (episode.healedAt === undefined || !actsAlone(episode, episodes)) return []
     const ns = leaders.length > 0 ? measureElection(episode, leaders) : measureOutage(episode, successes)

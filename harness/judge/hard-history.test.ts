@@ -3,8 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
+import { createMainThreadJudge } from '../cli/check-threads.ts'
 import { commandIn } from '../testing/command.ts'
-import type { CheckLimits } from './limits.ts'
+import { type CheckLimits, DEFAULT_CHECK_LIMITS } from './limits.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 // Import the compiled module, because workers run compiled code.
@@ -89,6 +90,14 @@ describe('a search that exceeds its limits', () => {
       reasons: [{ code: 'out-of-memory', message: expect.stringMatching(/32 MiB/) }],
     })
   })
+})
+
+test('the main thread leaves a hard history to a thread, and then all others', async () => {
+  const easy = { path: file('easy.jsonl', 20, 2, 'ab') }
+  const judge = await createMainThreadJudge([easy, { path: hopeless }], DEFAULT_CHECK_LIMITS, 'verdict')
+  const outcomes = []
+  for (const input of [easy, { path: hopeless }, easy]) outcomes.push((await judge(input, 600_000))?.verdict.outcome)
+  expect(outcomes).toEqual(['valid', undefined, undefined])
 })
 
 test.each([

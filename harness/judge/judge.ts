@@ -1,14 +1,9 @@
 /** Checks one run and writes its report, within limits of time and memory. */
 
-import { History } from '../../checkers/core/history/history.ts'
 import type { JudgeInput, ReportMode } from './input.ts'
 import type { CheckLimits } from './limits.ts'
 import { hasLoadedUserFiles } from './own-plug-ins.ts'
-import { JudgePool } from './pool.ts'
-import type { ReportText } from './report.ts'
-import type { JudgeResult } from './worker.ts'
-
-export type ReportedVerdict = JudgeResult & { readonly report: ReportText }
+import { JudgePool, type ReportedVerdict, withReport } from './pool.ts'
 
 /**
  * Checks one run and creates its report. A malformed input results in a verdict, not an exception.
@@ -57,14 +52,4 @@ export class RunJudge {
     this.idle?.pool.close()
     this.idle = undefined
   }
-}
-
-/**
- * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone,
- * without the history.
- */
-export const withReport = async (judged: JudgeResult): Promise<ReportedVerdict> => {
-  if (judged.report !== undefined) return { ...judged, report: judged.report }
-  const { reportForeignHistory } = await import('./report.ts')
-  return { ...judged, report: reportForeignHistory(judged.verdict, History.from([])) }
 }

@@ -5,36 +5,25 @@
 
 import type { Checker, Stats } from '../../checkers/core/checker.ts'
 import { withRules } from '../../checkers/core/rule.ts'
+import { isolationLevels, listImpliedLevels, unsearchedLevels } from '../../checkers/shared/isolation-lattice.ts'
 import {
-  isolationLevels,
-  listImpliedLevels,
-  resolveIsolationLevel,
-  unsearchedLevels,
-} from '../../checkers/shared/isolation-lattice.ts'
+  type ConsistencyModel,
+  findIsolationLevel,
+  findNearestPromise,
+  listEquivalentPromises,
+  modelsWithoutRealTime,
+} from '../../checkers/shared/promises.ts'
 import { UsageError } from '../base/errors.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
+import { readPromise } from './read-promise.ts'
 
 /** The strongest levels that do not need real time. */
 export const STRONGEST_ISOLATION = 'strong-session-serializable'
 const STRONGEST_CONSISTENCY = 'sequential'
 
 export const TRANSACTION_CHECKERS = ['rw-register', 'list-append']
-/**
- * The consistency levels that ignore real time. A new level is rejected for histories without real time until it is
- * listed here.
- */
-export const CONSISTENCY_LEVELS = [
-  'sequential',
-  'causal-memory',
-  'causal-convergence',
-  'causal',
-  'pram',
-  'consistent-prefix',
-  'writes-follow-reads',
-  'monotonic-writes',
-  'monotonic-reads',
-  'read-your-writes',
-]
+
+type PromiseTest = (promise: ConsistencyModel) => boolean
 
 const isAllowedIsolation = (level: string): boolean => listImpliedLevels(STRONGEST_ISOLATION).has(level)
 
@@ -51,6 +40,15 @@ export const chooseWithoutRealTime = async (
 ): Promise<CheckerChoice> => {
   const refuse = (what: string, instead: string): UsageError =>
     new UsageError(`${path}: ${what} needs real time, which this history lacks: ${instead}`)
+  // Unknown names pass here, and are reported later.
+  const refuseIf = (names: readonly string[], needsTime: PromiseTest, fits: PromiseTest = () => true): void => {
+    for (const name of names) {
+      const read = readPromise(name)
+      if (!('promise' in read) || !needsTime(read.promise)) continue
+      const nearest = findNearestPromise(read.promise, (other) => fits(other) && !needsTime(other))
+      throw refuse(`--promise ${name}`, nearest ? `use ${nearest} or a weaker level` : 'so does each weaker promise')
+    }
+  }
   const model = choice.model ?? (inferred === 'multi-register' ? 'rw-register' : inferred)
   if (show !== undefined) throw refuse('--witness', 'leave it out')
   if (choice.versionOrder?.includes('linearizable-keys'))
@@ -58,20 +56,22 @@ export const chooseWithoutRealTime = async (
   if (model === undefined) return choice
   if (TRANSACTION_CHECKERS.includes(model)) {
     const { consistency = [STRONGEST_ISOLATION] } = choice
-    // Find a level that needs real time. Unknown level names pass here, and are reported later.
-    const wrong = consistency.find(
-      (name) => name === 'linearizable' || !isAllowedIsolation(resolveIsolationLevel(name) ?? STRONGEST_ISOLATION),
-    )
-    if (wrong === undefined) return { ...choice, model, consistency, hasRealTime: false }
-    throw refuse(`--promise ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
+    // A promise that is no isolation level passes here, and is reported later.
+    const isIsolation = (one: ConsistencyModel): boolean => findIsolationLevel(one) === one
+    const needsTime = (one: ConsistencyModel): boolean =>
+      one === 'linearizable' || (isIsolation(one) && !isAllowedIsolation(one))
+    refuseIf(consistency, needsTime, isIsolation)
+    return { ...choice, model, consistency, hasRealTime: false }
   }
-  if (CONSISTENCY_LEVELS.includes(model)) return { ...choice, model }
+  if (modelsWithoutRealTime.includes(model)) return { ...choice, model }
   if (!(await isModel(model)))
     throw refuse(`--model ${model}`, `use ${TRANSACTION_CHECKERS.join(', ')} or a model such as register`)
   const { consistency = [STRONGEST_CONSISTENCY] } = choice
-  const wrong = consistency.find((name) => !CONSISTENCY_LEVELS.includes(name))
-  if (wrong === undefined) return { ...choice, model, consistency }
-  throw refuse(`--promise ${wrong}`, `use ${CONSISTENCY_LEVELS.join(', ')}`)
+  if (consistency.includes('all')) throw refuse('--promise all', `use ${modelsWithoutRealTime.join(', ')}`)
+  // The checker of sets needs real time for each of its promises.
+  const possible = model === 'set' ? [STRONGEST_CONSISTENCY] : modelsWithoutRealTime
+  refuseIf(consistency, (one) => !listEquivalentPromises(one).some((name) => possible.includes(name)))
+  return { ...choice, model, consistency }
 }
 
 /** A note that names what was checked by default. */

@@ -13,6 +13,7 @@ import {
 import type { Model as CheckerModel, RecordedOperation } from '../../checkers/core/model.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { formatDidYouMean } from '../base/suggestion.ts'
+import { copyPlainData, equalsPlainData, isPlainData } from './plain-data.ts'
 
 /** A call as a model sees it. */
 export interface ModelCall<F extends string = string, Value = unknown, Result = unknown> {
@@ -67,11 +68,20 @@ interface Operation {
   readonly call: string
   /** The text of the result; undefined if the outcome is unknown. */
   readonly result: string | undefined
+  /** The argument. Set at the first step. */
+  plain?: PlainCopy
 }
+
+/** A copy that the model never sees, or null for a value that is not plain data. */
+type PlainCopy = { readonly copy: unknown } | null
+
+const toPlainCopy = (value: unknown): PlainCopy => (isPlainData(value) ? { copy: copyPlainData(value) } : null)
 
 interface KeyedState {
   readonly value: unknown
   readonly key: string
+  /** The value. Set at the first step from this state. */
+  plain?: PlainCopy
 }
 
 export interface AdaptOptions {
@@ -106,9 +116,10 @@ export const adaptModel = (given: unknown, options: AdaptOptions = {}): CheckerM
       const step = stepper.step(state, op)
       if (op.result === BLOCKED.$js) return step === false ? state : undefined
       if (step === false || !step.isAsRecorded) return undefined
-      if (pure(op) && step.after.key !== state.key)
+      const after = stepper.guard(step.what, () => stepper.advance(state, step.state))
+      if (pure(op) && after.key !== state.key)
         throw stepper.refuse(`readOnly lists ${op.recorded.f}, but ${op.call} changed the state`)
-      return step.after
+      return after
     },
     pure,
     stateKey: ({ key }) => key,
@@ -170,19 +181,31 @@ class Stepper {
   }
 
   step(state: KeyedState, op: Operation) {
-    return this.guard(`step of ${op.call} in the state ${truncateText(state.key)}`, () => {
-      const before = this.model.stateKey ? state.value : copyValue(state.value)
-      const step = this.model.step(before, toCall(op))
+    const what = (): string => `step of ${op.call} in the state ${truncateText(state.key)}`
+    return this.guard(what, () => {
+      const step = this.model.step(this.lend(state), toCall(op))
       // Detect a step that mutated the original state. That can happen if the state has parts that cannot be copied.
-      if (this.withKey(state.value).key !== state.key)
+      if (this.advance(state, state.value).key !== state.key)
         throw new Error('it changed a state in place that cannot be copied; return a new state')
       if (step === false) return false
       requireStep(step)
       const expected = this.format(step.result)
       const isEcho = this.options.isForFiles && !('result' in step) && op.result === this.format(op.recorded.value)
       const isAsRecorded = op.result === undefined || op.result === expected || isEcho
-      return { after: this.withKey(step.state), expected, isAsRecorded }
+      return { state: step.state, expected, isAsRecorded, what }
     })
+  }
+
+  /** The value that a step gets, and may change unless the model has a `stateKey`. */
+  private lend(state: KeyedState): unknown {
+    if (this.model.stateKey) return state.value
+    if (state.plain === undefined) state.plain = toPlainCopy(state.value)
+    return state.plain ? copyPlainData(state.value) : copyValue(state.value)
+  }
+
+  /** The state with this value. Comparing it with the previous state is much cheaper than making its key. */
+  advance(previous: KeyedState, value: unknown): KeyedState {
+    return previous.plain && equalsPlainData(value, previous.plain.copy) ? previous : this.withKey(value)
   }
 
   partition(op: Operation): Key {
@@ -206,13 +229,13 @@ class Stepper {
     return formatValue(this.options.isForFiles ? (result ?? undefined) : result)
   }
 
-  guard<T>(what: string, work: () => T): T {
+  guard<T>(what: string | (() => string), work: () => T): T {
     try {
       return work()
     } catch (error) {
       const isState = error instanceof UncomparableValue && what === 'init'
       const hint = isState ? ', or give the model a stateKey' : ''
-      throw this.refuse(`${what}: ${messageOf(error)}${hint}`, error)
+      throw this.refuse(`${typeof what === 'string' ? what : what()}: ${messageOf(error)}${hint}`, error)
     }
   }
 
@@ -221,18 +244,20 @@ class Stepper {
   }
 }
 
-const toCall = ({ recorded: { f, key, value, result }, result: text }: Operation) => {
-  const hasResult = text !== undefined && text !== BLOCKED.$js
-  return {
+const toCall = (op: Operation) => {
+  const { f, key, value, result } = op.recorded
+  const hasResult = op.result !== undefined && op.result !== BLOCKED.$js
+  if (op.plain === undefined) op.plain = toPlainCopy(fromRecordable(value))
+  const call = {
     f,
-    value: fromRecordable(value),
+    value: op.plain ? copyPlainData(op.plain.copy) : fromRecordable(value),
     ...(key === undefined ? {} : { key }),
     hasResult,
-    // The result is decoded only if the model reads it, because some results in history files exist only as text.
-    get result() {
-      return hasResult ? fromRecordable(result) : undefined
-    },
   }
+  if (!hasResult || typeof result !== 'object') return Object.assign(call, { result: hasResult ? result : undefined })
+  // This result is decoded only if the model reads it, because some results in history files exist only as text.
+  const lazy = { enumerable: true, configurable: true, get: () => fromRecordable(result) }
+  return Object.defineProperty(call, 'result', lazy) as ModelCall
 }
 
 const requireStep = (step: unknown): void => {

@@ -12,6 +12,7 @@ import type { StopCause } from '../../checkers/run/exit-excuses.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { doubtInheritedData } from '../../checkers/run/inherited-data.ts'
 import { countLeftOut } from '../../checkers/run/left-out.ts'
+import { createLogChecker } from '../../checkers/run/logs.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
 import { createCrashChecker } from '../../checkers/run/processes.ts'
@@ -25,6 +26,7 @@ import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { backendTraits, testsHosts, testsProgram } from '../../results/contracts/backends.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import { parseLatencyGoals } from '../../results/contracts/run-parameters.ts'
+import { isSshSystem } from '../../results/contracts/system-kinds.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { UsageError } from '../base/errors.ts'
 import { readDeclaredOptions } from '../base/options.ts'
@@ -136,8 +138,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
 
 /**
  * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because
- * these often cause the other anomalies, and reports headline the first anomaly. Assertions come last, because harm
- * that clients have seen is the stronger proof.
+ * these often cause the other anomalies, and reports headline the first anomaly. Logs and assertions come last, because
+ * harm that clients have seen is the stronger proof.
  */
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const { schedule, lenientFaults, backend } = run
@@ -151,8 +153,8 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
     excuseRefusedSyscalls(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles, stopsAfter }))),
   )
   const first = {
-    // schism does not see the processes of servers that somebody else has started.
-    'run-processes': testsHosts(run) ? withRules([], crashes) : crashes,
+    // schism does not see the processes of servers to which it only connects clients.
+    'run-processes': testsHosts(run) && !isSshSystem(run.userSystem) ? withRules([], crashes) : crashes,
     'run-answers': doubtInheritedData(malformedResponseChecker),
   }
   const last = {
@@ -166,6 +168,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
       isLenient: lenientFaults,
       mustBeNoticed: hasServers,
     }),
+    'run-logs': excuseRefusedSyscalls(excuseForcedDataLoss(createLogChecker({ mayRefuseTornFiles, stopsAfter }))),
     ...(run.assertions === 'on' && { 'run-assertions': excuseForcedDataLoss(assertionChecker) }),
   }
   const all = Object.entries<Checker>({ ...first, ...own, ...last })

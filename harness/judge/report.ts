@@ -3,15 +3,18 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
-import type { History } from '../../checkers/core/history/history.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { backendTraits } from '../../results/contracts/backends.ts'
 import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
+import { buildReportInput } from '../../results/report/findings.ts'
+import { headline } from '../../results/report/headline.ts'
 import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
 import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import { type ConsoleReport, consoleReport } from '../../results/report/render/console.ts'
+import { titleLines } from '../../results/report/render/lines.ts'
 import { formatScreen, type Screen, screenReport } from '../../results/report/render/screen.ts'
 import { countRunEvents, readRunEvents } from '../../results/report/run-events.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
@@ -51,13 +54,14 @@ if (!isMainThread) inheritColours()
  * A history from another tool has no folder for them. A write error is added to the verdict's reasons.
  */
 export const reportVerdict = async (
-  { path, choice, withActivity, withoutPage }: JudgeInput,
+  { path, choice, withActivity, withoutPage, isHeadlineOnly }: JudgeInput,
   judged: VerdictRecord,
   history: History,
   { reportMode, isStored }: ReportOptions,
 ): Promise<{ verdict: VerdictRecord; report: ReportText; activity?: Activity }> => {
   const found = choice === undefined ? await findRun(path) : undefined
-  if (found === undefined) return { verdict: judged, report: reportForeignHistory(judged, history) }
+  if (found === undefined)
+    return { verdict: judged, report: (isHeadlineOnly ? reportHeadline : reportForeignHistory)(judged, history) }
   const { folder, run } = found
   const needsPage = !withoutPage && (reportMode === 'report' || judged.outcome !== 'valid')
   let evidence: Evidence | undefined
@@ -96,6 +100,12 @@ export const reportVerdict = async (
 /** Reports on a history that does not belong to a run. */
 export const reportForeignHistory = (verdict: VerdictRecord, history: History): ReportText =>
   reportText({ run: undefined, verdict, history, folder: verdict.input })
+
+/** Only the first lines of that report. Those of a violation do not depend on the history. */
+export const reportHeadline = (verdict: VerdictRecord, history: History = History.from([])): ReportText => {
+  const findings = buildReportInput(undefined, verdict, history)
+  return { text: titleLines(findings).join('\n'), says: headline(findings).sentence }
+}
 
 /** A run with its verdict. `run` is undefined if its record is damaged. */
 interface Reported {

@@ -11,10 +11,11 @@ import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { testsProgram } from '../../results/contracts/backends.ts'
 import { loadPlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
-import { ALL_LEVELS, applyModelSettings, chooseCheckers, notAModelError, OptionError } from './choose.ts'
+import { ALL_LEVELS, applyModelSettings, chooseCheckers, isModelFile, notAModelError, OptionError } from './choose.ts'
 import { inferModel } from './infer-model.ts'
 import { type CheckerChoice, findRun, type JudgeInput } from './input.ts'
 import { chooseWithoutRealTime } from './no-real-time.ts'
+import { hasUniqueRegisterWrites } from './values.ts'
 
 /**
  * Infers the model from the history and adds it to the input, so that `selectCheckers` does not need the history.
@@ -32,6 +33,10 @@ export const withModel = async (input: JudgeInput, history: History): Promise<Ju
   const guessed = inferModel(input.path, history)
   if (guessed === undefined) return input
   const choice = { ...guessed, ...asked }
+  // Strict serializability is the same promise, and needs no search through the orders of concurrent transactions.
+  const isOpen = asked === undefined && input.show === undefined && !input.isGrowing
+  if (isOpen && choice.model === 'multi-register' && hasUniqueRegisterWrites(history))
+    return { ...input, choice: { model: 'rw-register' } }
   return {
     ...input,
     choice: (await needsIsolationChecker('rw-register', choice)) ? { ...choice, model: 'rw-register' } : choice,
@@ -57,15 +62,17 @@ export const selectCheckers = async (input: JudgeInput): Promise<Readonly<Record
     return { ...planCheckersWithNotes(run, workload), availability: availabilityChecker }
   }
   if (choice?.model === undefined) return {}
-  const chosen = await chooseWithFile({ ...choice, model: choice.model })
+  const given = await chooseWithFile({ ...choice, model: choice.model })
+  const unmasked = async (own: typeof given): Promise<typeof given> => {
+    const { chooseUnmask, unmaskAll } = await import('./true-values.ts')
+    return unmaskAll(own, await chooseUnmask(input))
+  }
+  const chosen = isModelFile(choice.model) ? await unmasked(given) : given
   if (input.ownFiles === undefined) return chosen
   const { checkers } = await (await import('./own-plug-ins.ts')).loadNamedFiles(input)
   const own = [...checkers].map(([name, { check }]) => [name in chosen ? `own-${name}` : name, check])
-  return { ...chosen, ...Object.fromEntries(own) }
+  return { ...chosen, ...(await unmasked(Object.fromEntries(own))) }
 }
-
-/** Whether `--model` names a file. No built-in name has a dot. */
-const isModelFile = (name: string): boolean => /[./\\]/.test(name)
 
 /** As `chooseCheckers`, but `--model` may be a user's file that exports a model or checkers. @throws OptionError */
 const chooseWithFile = async (

@@ -3,7 +3,9 @@
  * both have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as
  * a register, such a history would show false violations.
  */
+import { NULL_CODE } from '../../checkers/core/history/elements.ts'
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts'
+import { SCALAR } from '../../checkers/core/history/micro-operations.ts'
 import { TRANSACTION } from '../../checkers/core/history/values.ts'
 import { type Primitive, primitive } from '../../checkers/core/model.ts'
 import { readLockOperation } from '../../checkers/models/locks/operations.ts'
@@ -129,6 +131,29 @@ export const hasOnlyMicroOperations = (history: History, names: readonly string[
     const steps: unknown = value.at(position)
     if (!Array.isArray(steps)) return false
     for (const step of steps) if (!Array.isArray(step) || !names.includes(String(step[0]))) return false
+  }
+  return true
+}
+
+/**
+ * Whether the history consists of transactions on one set of registers, in which each value identifies its write: no
+ * register gets null, or the same value twice.
+ */
+export const hasUniqueRegisterWrites = (history: History): boolean => {
+  const { process, type, key, value, f } = history.columns
+  const { transactions } = value
+  const written = new Map<number, Set<number>>()
+  for (let position = 0; position < history.length; position++) {
+    if (process[position] === NEMESIS || type[position] !== INVOKE) continue
+    if (history.fs[f[position]!] !== 'txn' || key[position] !== NONE) return false
+    if (value.kind[position] !== TRANSACTION) return false
+    const transaction = value.code[position]!
+    for (let at = transactions.first(transaction); at < transactions.end(transaction); at++) {
+      if (transactions.fs[transactions.f[at]!]!.startsWith('r')) continue
+      const values = written.getOrInsertComputed(transactions.key[at]!, () => new Set([NULL_CODE]))
+      if (transactions.length[at] !== SCALAR || values.has(transactions.value[at]!)) return false
+      values.add(transactions.value[at]!)
+    }
   }
   return true
 }

@@ -4,7 +4,7 @@
  */
 
 import type { MessagePort } from 'node:worker_threads'
-import type { Checker, Limits } from '../../checkers/core/checker.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { Reason } from '../../results/contracts/outcome.ts'
@@ -13,16 +13,22 @@ import { makeUnjudgedVerdict } from '../../results/contracts/unjudged.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Activity } from './activity.ts'
-import { findWeakerModel, noteAssumptions } from './assumptions.ts'
+import { doubtModel, findWeakerModel, noteAssumptions } from './assumptions.ts'
 import { compareWithStored, type RecheckResult } from './check-again.ts'
 import { OptionError } from './choose.ts'
 import { explainViolation } from './explanation.ts'
 import { describeInference } from './infer-model.ts'
 import { findRun, findStoredVerdict, type JudgeInput, loadHistory, type ReportMode } from './input.ts'
-import { type CheckLimits, startLimits } from './limits.ts'
+import {
+  type CheckLimits,
+  type Confine,
+  createFollowUp,
+  type FollowUp,
+  findFollowUpSteps,
+  startLimits,
+} from './limits.ts'
 import { describeDefaults } from './no-real-time.ts'
-import { findLogNotes } from './node-logs.ts'
-import { judgeHistory, withExcuses, withNotes, withReasons } from './record.ts'
+import { judgeHistory, withNotes, withReasons } from './record.ts'
 import type { ReportText } from './report.ts'
 import { selectCheckers, selectModel, withModel } from './select.ts'
 
@@ -34,7 +40,9 @@ export interface JudgeTask {
    * The port on which the worker reports its progress. The pool uses it to start the time limit, and to keep the
    * verdict if reporting fails.
    */
-  readonly steps: MessagePort
+  readonly steps: Pick<MessagePort, 'postMessage'>
+  /** Whether to send the step `headline`. */
+  readonly withHeadline?: boolean
 }
 
 export type JudgeStep =
@@ -43,6 +51,8 @@ export type JudgeStep =
   | { readonly kind: 'loaded' }
   /** The verdict to use if the worker is terminated later. The time limit keeps running. */
   | { readonly kind: 'violation'; readonly verdict: VerdictRecord }
+  /** The first lines of the report of a violation, as soon as nothing can change them. */
+  | { readonly kind: 'headline'; readonly text: string }
   | { readonly kind: 'verdict'; readonly verdict: VerdictRecord }
 
 export interface JudgeResult {
@@ -59,7 +69,7 @@ export interface JudgeResult {
 /** The worker's reply: a result, or the message of an `OptionError`. */
 export type JudgeAnswer = JudgeResult | { readonly wrongOption: string }
 
-const judgeTask = async (task: JudgeTask): Promise<JudgeResult> => {
+const judgeTask = async (task: JudgeTask, confine: Confine): Promise<JudgeResult> => {
   const { input, reportMode } = task
   const say = (step: JudgeStep): void => task.steps.postMessage(step)
   say({ kind: 'begun' })
@@ -67,7 +77,7 @@ const judgeTask = async (task: JudgeTask): Promise<JudgeResult> => {
   if (input.isGrowing) return judgeGrowing(task, history, say)
   const { verdict, replaces } = input.verdict
     ? { verdict: input.verdict, replaces: !input.wasStopped || (await findStoredVerdict(input)) === undefined }
-    : await runCheckers(task, history, notes, say)
+    : await runCheckers(task, history, notes, say, confine)
   const drawn = input.withHtml && { page: await drawPage(input, verdict, history) }
   if (reportMode === 'verdict') return { verdict, ...drawn }
   const { reportVerdict } = await import('./report.ts')
@@ -107,34 +117,50 @@ const runCheckers = async (
   history: History,
   readNotes: readonly string[],
   say: (step: JudgeStep) => void,
+  confine: Confine,
 ): Promise<RecheckResult> => {
   const input = await withModel(task.input, history)
   const checkers = await addRunCheckers(input, await selectCheckers(input))
   const stored = await findStoredVerdict(input)
   say({ kind: 'loaded' })
   const limits = startLimits(task.limits)
-  const alarms = await findLogNotes(input, limits)
   const notes = [
     ...readNotes,
     ...(history.hasRealTime ? noteOnGuess(task.input, input) : [describeDefaults(input.choice!)]),
-    ...alarms,
   ]
   const keep = (soFar: VerdictRecord): void => {
     if (findWeakerModel(task.input.choice, input.choice) === undefined)
       say({ kind: 'violation', verdict: withReasons(withNotes(soFar, notes), input.reasons ?? []) })
   }
-  const judged = withNotes(judgeHistory(input.path, history, checkers, limits, keep), notes)
-  const isExcused = judged.valid !== false && alarms.length > 0
-  const fresh = withExcuses(judged, isExcused ? [{ name: 'alarming-log-line', count: alarms.length }] : [])
+  const found = confine(() => judgeHistory(input.path, history, checkers, limits, keep))
+  const fresh = withNotes(found, notes)
   const { verdict: plain, replaces } = stored
     ? compareWithStored(fresh, stored)
     : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true }
-  const doubted = await noteAssumptions(task.input.choice, input, history, plain, limits)
-  const verdict = task.input.show === undefined ? doubted : await withWitness(task.input, history, doubted, limits)
+  const inFull = createFollowUp(limits, Number.POSITIVE_INFINITY, confine)
+  const certain = await doubtModel(task.input.choice, input, history, plain, inFull)
+  if (task.withHeadline) await sayHeadline(task.input, certain, say)
+  const steps = findFollowUpSteps(limits.countSteps(), history.length)
+  const showsNotes = !input.isHeadlineOnly || input.withHtml
+  const followUp = createFollowUp(limits, steps, confine)
+  const noted = showsNotes ? await noteAssumptions(input, history, certain, followUp) : certain
+  const verdict = task.input.show === undefined ? noted : await withWitness(task.input, history, noted, inFull)
   say({ kind: 'verdict', verdict })
-  const explained = await withExplanation(task, verdict, checkers, history)
+  const explained = await withExplanation(task, verdict, checkers, history, { steps, confine })
   if (explained !== verdict) say({ kind: 'verdict', verdict: explained })
   return { verdict: explained, replaces }
+}
+
+/** The headline of a run waits for the explanation, because it compares the promise with the levels that hold. */
+const sayHeadline = async (
+  { path, choice }: JudgeInput,
+  verdict: VerdictRecord,
+  say: (step: JudgeStep) => void,
+): Promise<void> => {
+  if (verdict.outcome !== 'violation' || (choice === undefined && (await findRun(path)) !== undefined)) return
+  // The verdict that is printed must also be the one that remains if the worker is terminated.
+  say({ kind: 'violation', verdict })
+  say({ kind: 'headline', text: (await import('./report.ts')).reportHeadline(verdict).text })
 }
 
 /** Adds the checks that apply to a run under any model: no node crashed, and the run reached its end. */
@@ -155,30 +181,38 @@ const withWitness = async (
   input: JudgeInput,
   history: History,
   verdict: VerdictRecord,
-  limits: Limits,
+  run: FollowUp,
 ): Promise<VerdictRecord> => {
   const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts')
   const model = await selectModel(input, history)
-  return { ...verdict, witness: findWitness(history, model, limits, verdict.anomalies[0]?.ops.at(-1)) }
+  const suspect = verdict.anomalies[0]?.ops.at(-1)
+  return { ...verdict, witness: run((limits) => findWitness(history, model, limits, suspect)) }
 }
 
 /** Time limit for explanations in reports; ms. */
 const EXPLANATION_MS = 10_000
+/** A page draws the explanation and is kept, so it is worth this many budgets of a line on the console. */
+const PAGE_BUDGETS = 10
 
 /** A page always shows the explanation. The files of a run keep it, even if the console shows only the headline. */
 const needsExplanation = async ({ withHtml, choice, isHeadlineOnly, path }: JudgeInput): Promise<boolean> =>
   withHtml || (choice === undefined && (!isHeadlineOnly || (await findRun(path)) !== undefined))
 
 const withExplanation = async (
-  { input, limits }: JudgeTask,
+  { input, limits, reportMode }: JudgeTask,
   verdict: VerdictRecord,
   checkers: Readonly<Record<string, Checker>>,
   history: History,
+  { steps, confine }: { readonly steps: number; readonly confine: Confine },
 ): Promise<VerdictRecord> => {
   if (verdict.valid !== false || !(await needsExplanation(input))) return verdict
   const timeoutMs = Math.min(EXPLANATION_MS, limits.timeoutMs)
+  const hasPage = input.withHtml || (await findRun(input.path)) !== undefined
+  // The console names the levels that are broken, and shows none of their proofs.
+  const proofs = hasPage || reportMode === 'verdict' ? {} : ({ isProofUnread: true } as const)
+  const running = { ...startLimits({ ...limits, timeoutMs }), ...proofs }
   try {
-    return await explainViolation(verdict, checkers, history, startLimits({ ...limits, timeoutMs }))
+    return await explainViolation(verdict, checkers, history, running, hasPage ? PAGE_BUDGETS * steps : steps, confine)
   } catch (error) {
     // A bug in the explanation must not discard the verdict.
     const note = `the violation could not be explained further: ${messageOf(error)}`
@@ -187,9 +221,9 @@ const withExplanation = async (
 }
 
 /** Runs one task. @throws on a bug */
-export default async (task: JudgeTask): Promise<JudgeAnswer> => {
+export default async (task: JudgeTask, confine: Confine = (work) => work()): Promise<JudgeAnswer> => {
   try {
-    return await judgeTask(task)
+    return await judgeTask(task, confine)
   } catch (error) {
     if (error instanceof OptionError) return { wrongOption: error.message }
     // Errors of the file system, such as a missing file, mean that the input cannot be read.

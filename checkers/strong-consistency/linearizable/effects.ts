@@ -7,6 +7,8 @@ import { appendTo } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
 import type { OperationClasses } from '../../shared/part.ts'
 
+const NO_CLASSES: readonly number[] = []
+
 export class OperationDependencies<S, O> {
   private readonly found = new Map<number, readonly number[]>()
   private readonly all: readonly number[]
@@ -22,23 +24,22 @@ export class OperationDependencies<S, O> {
     if (model.observed !== undefined) this.index()
   }
 
-  /** Returns the operation classes that may depend on the class `cause`. */
+  /** Returns the operation classes that may depend on the class `cause`. Causes may share one list. */
   of(cause: number): readonly number[] {
     const known = this.found.get(cause)
     if (known !== undefined) return known
     const { classes, model } = this
     const op = classes.ops[cause]!
-    const effects =
-      classes.pure[cause] === 1
-        ? []
-        : this.candidates(op).filter((effect) => model.explains?.(op, classes.ops[effect]!) ?? true)
+    if (classes.pure[cause] === 1) return NO_CLASSES
+    if (model.explains === undefined) return this.all
+    const effects = this.candidates(op).filter((effect) => model.explains!(op, classes.ops[effect]!))
     this.found.set(cause, effects)
     return effects
   }
 
   private candidates(cause: O): readonly number[] {
     const installed = this.model.installed?.(cause)
-    if (installed === undefined || this.model.explains === undefined) return this.all
+    if (installed === undefined) return this.all
     return [...(this.byObserved.get(installed.value) ?? []), ...this.unspecific]
   }
 

@@ -32,7 +32,8 @@ class StepExplainer<S, O> extends OperationFormatter<S, O> {
     const summary = `${key}${this.describeWithTimes(stuck)}, but ${expected}`
     if (proof.ops.length === 1) return { summary }
     const hidden = order.length - MAX_OPERATIONS_SHOWN
-    const others = [...proof.ops.keys()].filter((op) => op !== stuck && !order.includes(op))
+    const ordered = new Set(order)
+    const others = [...proof.ops.keys()].filter((op) => op !== stuck && !ordered.has(op))
     const list = (title: string, ops: readonly number[]): string[] =>
       ops.length === 0 ? [] : [title, ...ops.map((op) => `  ${this.describeWithTimes(op)}`)]
     const reasoning = [

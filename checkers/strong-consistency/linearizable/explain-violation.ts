@@ -45,6 +45,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
   /** For each operation, the value that it observed and the value that it installed. */
   private readonly observed: readonly (Primitive | undefined)[]
   private readonly installed: readonly (Primitive | undefined)[]
+  private readonly writersByValue: ReadonlyMap<Primitive | undefined, readonly number[]>
   private readonly initial: Primitive
 
   constructor(
@@ -56,6 +57,7 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
     super(history, proof, model)
     this.observed = proof.ops.map((op) => model.observed?.(op)?.value)
     this.installed = proof.ops.map((op) => model.installed?.(op)?.value)
+    this.writersByValue = Map.groupBy(this.installed.keys(), (op) => this.installed[op])
     this.initial = model.stateKey(getObjectModel(model, proof.key).init)
   }
 
@@ -76,8 +78,8 @@ class ViolationExplainer<S, O> extends OperationFormatter<S, O> {
     return undefined
   }
 
-  private writers(value: Primitive): number[] {
-    return this.installed.flatMap((written, op) => (written === value ? [op] : []))
+  private writers(value: Primitive): readonly number[] {
+    return this.writersByValue.get(value) ?? []
   }
 
   /** Whether `x` shows that the value was overwritten before `start` and never written again. */

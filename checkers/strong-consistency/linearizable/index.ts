@@ -54,7 +54,7 @@ const proveViolation = <S, O>(
   limits: Limits,
 ): Anomaly => {
   const { key, start } = problem.part
-  const kept = minimizeViolation(problem, search, limits)
+  const kept = limits.isProofUnread ? [...start.keys()] : minimizeViolation(problem, search, limits)
   const anomaly = describeViolation(
     history,
     model,

@@ -1,6 +1,6 @@
 /**
  * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept
- * in a fixed-size direct-mapped cache, so a collision only costs another call to the model.
+ * in a direct-mapped cache that grows as it fills, so a collision only costs another call to the model.
  */
 import { internKey } from '../../core/maps.ts'
 import type { Model, Primitive } from '../../core/model.ts'
@@ -10,7 +10,7 @@ export const IMPOSSIBLE = -1
 /** `stepToward` returns this if the state after the operation cannot lead to the next read. */
 export const CANNOT_REACH_READ = -2
 
-const MAX_CACHE_LINES = 2 ** 18
+const MAX_CACHE_LINES = 2 ** 19
 
 export class InternedModel<S, O> {
   readonly initial = 0
@@ -18,8 +18,9 @@ export class InternedModel<S, O> {
   private readonly states: S[] = []
   private readonly ids = new Map<Primitive, number>()
   /** Each cache line is [state + 1, class, next state]. */
-  private readonly cache: Int32Array
-  private readonly mask: number
+  private cache: Int32Array
+  private mask: number
+  private misses = 0
 
   /** @param ops one operation of each class */
   constructor(
@@ -27,7 +28,7 @@ export class InternedModel<S, O> {
     private readonly ops: readonly O[],
   ) {
     let lines = 64
-    while (lines < ops.length * 8 && lines < MAX_CACHE_LINES) lines *= 2
+    while (lines < ops.length * 8 && lines < MAX_CACHE_LINES / 2) lines *= 2
     this.cache = new Int32Array(lines * 3)
     this.mask = lines - 1
     this.bytes = this.cache.byteLength
@@ -65,7 +66,20 @@ export class InternedModel<S, O> {
     cache[line] = state + 1
     cache[line + 1] = cls
     cache[line + 2] = next
+    if (++this.misses * 8 > this.mask && this.mask + 1 < MAX_CACHE_LINES) this.growCache()
     return next
+  }
+
+  private growCache(): void {
+    const old = this.cache
+    this.cache = new Int32Array(old.length * 2)
+    this.mask = this.mask * 2 + 1
+    this.bytes += old.byteLength
+    for (let from = 0; from < old.length; from += 3) {
+      if (old[from] === 0) continue
+      const to = this.line(old[from]! - 1, old[from + 1]!)
+      for (let field = 0; field < 3; field++) this.cache[to + field] = old[from + field]!
+    }
   }
 
   leadsTo(state: number, cls: number): boolean {

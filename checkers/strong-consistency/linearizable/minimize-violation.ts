@@ -3,11 +3,11 @@
  *
  * Dropping operations freely would create false violations: without write 1, a correct read of 1 looks wrong. So each
  * operation is dropped together with everything that it may explain (`Model.explains`), or with its group
- * (`Model.group`). A search with a bounded budget checks each candidate.
+ * (`Model.group`). A search checks each candidate. All these searches share a budget that grows with the first one.
  */
 import type { Limits } from '../../core/checker.ts'
 import type { Part, Primitive } from '../../core/model.ts'
-import { withLimitFallback } from '../../shared/limits.ts'
+import { spendSteps, withLimitFallback, withSearchBudget } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { NEVER } from '../../shared/part.ts'
 import { createSearch, restrictProblem, runSearch, type SearchProblem } from './problem.ts'
@@ -19,25 +19,80 @@ export interface FoundViolation {
   readonly configurations: number
 }
 
+/** A proof with more causes than this is long in any case, and is not worth many searches. */
+const MAX_CAUSES = 64
+
 /**
- * Returns the operation numbers of a minimal violation, ascending. If the limits are exceeded, the result may not be
- * minimal.
+ * Returns the operation numbers of a minimal violation, ascending. It may not be minimal if the limits or the budget
+ * are exceeded, or if it is long.
  */
 export const minimizeViolation = <S, O>(
   problem: SearchProblem<S, O>,
   { deepest, configurations }: FoundViolation,
   limits: Limits,
 ): readonly number[] => {
-  const dependents = new Dependents(problem)
-  const budget = 10_000 + 2 * configurations
-  const violates = (kept: readonly number[]): boolean =>
-    runSearch(createSearch(restrictProblem(problem, kept)), limits, budget) === 'violation'
   const all = problem.part.ops.map((_, number) => number)
+  const isLong = hasManyCauses(problem, deepest)
+  const effort = configurations + all.length
+  const budget = withSearchBudget(limits, isLong ? 20_000 + 4 * effort : 1_000_000 + 64 * effort)
+  /** Returns the position of the first completion that is impossible among these operations, if it finds one. */
+  const findImpossible = (kept: readonly number[]): number | undefined => {
+    spendSteps(budget, kept.length)
+    const candidate = restrictProblem(problem, kept)
+    const search = createSearch(candidate)
+    if (runSearch(search, budget, 10_000 + 2 * configurations) !== 'violation') return undefined
+    return candidate.part.end[candidate.part.returns[search.deepest]!] ?? NEVER
+  }
+  if (isLong) return dropReads(problem, deepest, findImpossible)
+  const dependents = new Dependents(problem)
+  const violates = (kept: readonly number[]): boolean => findImpossible(kept) !== undefined
   const truncated = withLimitFallback(
     () => cutAfterViolation(problem.part, deepest, dependents, violates),
     () => all,
   )
   return minimize(truncated, violates, (kept, dropped) => dependents.without(kept, dropped))
+}
+
+/**
+ * Whether the first impossible operation may depend on many others, as in a counter or in any model without `explains`.
+ * Each candidate without one of them would lose that operation too, so trying them would take quadratic time in vain.
+ */
+const hasManyCauses = <S, O>({ model, part, classes }: SearchProblem<S, O>, deepest: number): boolean => {
+  // With these members, `deepest` is only near the first impossible completion.
+  if ((model.registers ?? model.growing ?? model.reduced ?? model.group) !== undefined) return false
+  const stuck = part.returns[deepest]!
+  const causes = part.ops.filter(
+    (op, number) =>
+      part.start[number]! < part.end[stuck]! &&
+      classes.pure[classes.of[number]!] === 0 &&
+      (model.explains?.(op, part.ops[stuck]!) ?? true),
+  )
+  return causes.length > MAX_CAUSES
+}
+
+/**
+ * Keeps all updates that were invoked before the first impossible completion, and only the reads that it needs. A later
+ * completion may lack its causes then, so it does not count as a violation.
+ */
+const dropReads = <S, O>(
+  { part, classes }: SearchProblem<S, O>,
+  deepest: number,
+  findImpossible: (kept: readonly number[]) => number | undefined,
+): readonly number[] => {
+  const stuck = part.returns[deepest]!
+  const cut = part.end[stuck]!
+  const begun = [...part.ops.keys()].filter((number) => part.start[number]! < cut)
+  const isRead = (number: number): boolean => number !== stuck && classes.pure[classes.of[number]!] === 1
+  const withReads = (reads: readonly number[]): readonly number[] => {
+    const chosen = new Set(reads)
+    return begun.filter((number) => !isRead(number) || chosen.has(number))
+  }
+  const violates = (reads: readonly number[]): boolean => (findImpossible(withReads(reads)) ?? NEVER) <= cut
+  const needsNoRead = withLimitFallback(
+    () => violates([]),
+    () => false,
+  )
+  return withReads(needsNoRead ? [] : minimize(begun.filter(isRead), violates))
 }
 
 /**
@@ -115,9 +170,13 @@ class Dependents<S, O> {
   private lostByClass(causes: ReadonlyMap<number, number>): Map<number, number> {
     const { classes, effects } = this.problem
     const lost = new Map<number, number>()
-    for (const [cause, from] of causes)
-      for (const effect of effects.of(classes.of[cause]!))
-        if (from < (lost.get(effect) ?? NEVER)) lost.set(effect, from)
+    const earliest = new Map<readonly number[], number>()
+    for (const [cause, from] of causes) {
+      const explained = effects.of(classes.of[cause]!)
+      if (from < (earliest.get(explained) ?? NEVER)) earliest.set(explained, from)
+    }
+    for (const [explained, from] of earliest)
+      for (const effect of explained) if (from < (lost.get(effect) ?? NEVER)) lost.set(effect, from)
     return lost
   }
 }

@@ -2,9 +2,8 @@
  * A search problem holds the operations on one object, the model, and lookup tables derived from both. Minimization
  * creates many subproblems, which share these tables.
  */
-import type { Limits } from '../../core/checker.ts'
 import { getObjectModel, type Model, type Part } from '../../core/model.ts'
-import { checkLimits } from '../../shared/limits.ts'
+import { checkLimits, type SearchLimits, spendSteps } from '../../shared/limits.ts'
 import { classifyOperations, type OperationClasses, restrictPart } from '../../shared/part.ts'
 import { OperationDependencies } from './effects.ts'
 import { InternedModel } from './machine.ts'
@@ -73,12 +72,16 @@ export const getFoundOrder = <S, O>({ part, model }: SearchProblem<S, O>, search
  */
 export const runSearch = (
   search: LinearizationSearch,
-  limits: Limits,
+  limits: SearchLimits,
   maxConfigurations = Number.POSITIVE_INFINITY,
 ): SearchOutcome => {
   while (search.run(0) === 'undecided' && search.configurations < maxConfigurations) {
     checkLimits(limits, search.bytes)
+    spendSteps(limits, 0)
+    const before = search.steps
     search.run(1024)
+    // These steps may have decided the search, so they only count against further ones.
+    limits.spend?.(search.steps - before)
   }
   return search.run(0)
 }

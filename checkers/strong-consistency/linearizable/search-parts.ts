@@ -2,8 +2,8 @@
  * Searches the parts of a history that no faster rule decided. The parts take turns with growing budgets, so
  * that a hard part does not hide an easy violation. The first violation ends the search.
  */
-import type { Limits } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'
+import type { SearchLimits } from '../../shared/limits.ts'
 import {
   createClassifiedProblem,
   createSearch,
@@ -46,7 +46,7 @@ const CONFIGURATIONS_PER_POLL = 1024
 export const searchParts = <S, O>(
   parts: readonly UndecidedPart<O>[],
   model: Model<S, O>,
-  limits: Limits,
+  limits: SearchLimits,
   keys: number,
   heldBytes: number,
 ): SearchResult<S, O> => {
@@ -71,7 +71,7 @@ export const searchParts = <S, O>(
       } else bytes -= searched.search.bytes
       const { search } = searched
       const before = resumed === undefined ? 0 : search.configurations
-      const reason = searchFor(turn, search, (held) => limits.exceeded(bytes + held))
+      const reason = searchFor(turn, search, limits, bytes)
       configurations += search.configurations - before
       if (reason !== undefined) return stop(reason)
       const outcome = search.run(0)
@@ -86,13 +86,16 @@ export const searchParts = <S, O>(
 const searchFor = (
   budget: number,
   search: LinearizationSearch,
-  exceeded: (bytes: number) => string | undefined,
+  limits: SearchLimits,
+  heldBytes: number,
 ): string | undefined => {
   const until = search.configurations + budget
   while (search.run(0) === 'undecided' && search.configurations < until) {
-    const reason = exceeded(search.bytes)
+    const reason = limits.exceeded(heldBytes + search.bytes) ?? limits.spend?.(0)
     if (reason !== undefined) return reason
+    const before = search.steps
     search.run(CONFIGURATIONS_PER_POLL)
+    limits.spend?.(search.steps - before)
   }
   return undefined
 }

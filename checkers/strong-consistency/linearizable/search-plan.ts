@@ -4,6 +4,7 @@
  * therefore depends on the concurrency, not on the length of the history. Indeterminate ("optional") operations are
  * numbered after the completed operations, and are left out if they explain nothing.
  */
+import { appendTo } from '../../core/maps.ts'
 import type { Part } from '../../core/model.ts'
 import { NEVER, type OperationClasses } from '../../shared/part.ts'
 import type { OperationDependencies } from './effects.ts'
@@ -110,11 +111,11 @@ const findUsefulOptional = <S, O>(
   const causes = new Set(indeterminate.map((number) => classes.of[number]!))
   const kept = new Set<number>()
   const causesOf = new Map<number, number[]>()
-  for (const cause of causes)
-    for (const effect of effects.of(cause)) {
-      if (completed.has(effect)) kept.add(cause)
-      else if (causes.has(effect)) causesOf.set(effect, [...(causesOf.get(effect) ?? []), cause])
-    }
+  for (const cause of causes) {
+    const explained = effects.of(cause)
+    if (explained.some((effect) => completed.has(effect))) kept.add(cause)
+    else for (const effect of explained) if (causes.has(effect)) appendTo(causesOf, effect, cause)
+  }
   // Iterating over a Set also visits the items added during the loop.
   for (const effect of kept) for (const cause of causesOf.get(effect) ?? []) kept.add(cause)
   return indeterminate.filter((number) => kept.has(classes.of[number]!))

@@ -82,6 +82,11 @@ export class LinearizationSearch {
     this.enter(0, -1)
   }
 
+  /** The work so far, in configurations. One with many candidates counts several times. */
+  get steps(): number {
+    return this.configurations + Math.floor(this.examined / 16)
+  }
+
   get bytes(): number {
     const values = this.values?.bytes ?? 0
     return this.memo.bytes + this.stack.byteLength + this.plan.bytes + this.machine.bytes + values

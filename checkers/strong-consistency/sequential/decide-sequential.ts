@@ -5,7 +5,7 @@
 import type { Limits, Stats } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
-import { checkLimits } from '../../shared/limits.ts'
+import { checkLimits, spendSteps } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
 import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
 import { linearizable } from '../linearizable/index.ts'
@@ -95,7 +95,8 @@ export const decideSequential = <S, O>(history: History, model: Model<S, O>, lim
     if (typeof outcome !== 'string') return outcome
     why = outcome
   }
-  const linearizability = linearizable(model)(history, withStepLimit(limits, LINEARIZABLE_POLLS))
+  const brief = withStepLimit({ ...limits, isProofUnread: true }, LINEARIZABLE_POLLS)
+  const linearizability = linearizable(model)(history, brief)
   if (linearizability.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
   return new AlternatingSearch(groupByProcess(history, model), limits, why).run()
 }
@@ -110,6 +111,7 @@ const LINEARIZABLE_POLLS = 1000
 export const withStepLimit = (limits: Limits, polls: number): Limits => {
   let left = polls
   return {
+    ...limits,
     exceeded: (bytes) => limits.exceeded(bytes) ?? (--left < 0 ? 'enough was tried' : undefined),
   }
 }
@@ -168,7 +170,9 @@ export class AlternatingSearch<S, O> {
   private continueSearch(search: SequentialSearch<S, O>, budget: number): ReturnType<SequentialSearch<S, O>['run']> {
     for (let done = 0; done < budget; done += CONFIGURATIONS_PER_POLL) {
       checkLimits(this.limits, this.joint.bytes + (search === this.joint ? 0 : search.bytes))
+      const before = search.steps
       const outcome = search.run(CONFIGURATIONS_PER_POLL)
+      spendSteps(this.limits, search.steps - before)
       if (outcome !== 'undecided') return outcome
     }
     return 'undecided'

@@ -49,6 +49,7 @@ const proveContradiction = <S, O>(
   { core }: Contradiction,
   limits: Limits,
 ): Anomaly => {
+  if (limits.isProofUnread) return explainContradiction(history, restrictHistory(history, core), model, undefined)
   const proof = restrictHistory(history, minimizeContradiction(history, model, core, limits))
   const refuted = withLimitFallback(
     () => {

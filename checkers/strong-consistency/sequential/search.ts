@@ -61,6 +61,11 @@ export class SequentialSearch<S, O> {
     this.stateAt = this.now.subarray(this.chains.length)
   }
 
+  /** The work so far. A configuration has a field for each process and object, so it counts as several steps. */
+  get steps(): number {
+    return this.configurations * Math.max(4, this.now.length >> 1)
+  }
+
   get bytes(): number {
     const machines = new Set(this.program.machines)
     const held = this.memo.bytes + this.trail.length * 32

@@ -14,14 +14,15 @@
 
 import type { Anomaly, Checker, InitialValues } from '../../../checkers/core/checker.ts'
 import { withRules } from '../../../checkers/core/rule.ts'
-import { CONSISTENCY_LEVELS, TRANSACTION_CHECKERS } from '../no-real-time.ts'
+import { modelsWithoutRealTime } from '../../../checkers/shared/promises.ts'
+import { TRANSACTION_CHECKERS } from '../no-real-time.ts'
 import { knowsAllWriters } from './unique-writes.ts'
 
 /** Which anomalies of a checker are settled: all, the listed types, or those in which every read has a known writer. */
 type Rule = 'all' | readonly string[] | 'known-writers'
 
 const withoutRealTime = [
-  ...CONSISTENCY_LEVELS,
+  ...modelsWithoutRealTime,
   'bounded-staleness',
   'spectrum',
   ...TRANSACTION_CHECKERS,
