@@ -21,7 +21,7 @@ import { writeAtomically } from '../results/store.ts'
 import { type Bug, countSeeds, type Subject } from './hunting/bug.ts'
 import { heldBack, bugs as ordinaryBugs } from './hunting/bugs.ts'
 import { formatScores, listControlViolations, type Measurement } from './hunting/score.ts'
-import { hunt, prove, warmUp } from './hunting/trials.ts'
+import { hunt, prove, reproduce, warmUp } from './hunting/trials.ts'
 import { visitBugs } from './hunting/visits.ts'
 import { Workbench } from './hunting/workbench.ts'
 
@@ -154,7 +154,8 @@ const measure = async (workbench: Workbench, opened: Measurement): Promise<boole
 
 const opened = await openMeasurement()
 const workbench = new Workbench(checkout, interruption.signal)
-if (tierName === 'proofs') await executeAll(bugs.map((bug) => [bug.name, () => prove(workbench, bug)]))
+if (tierName === 'proofs')
+  await executeAll(bugs.map((bug) => [bug.name, () => (bug.missingFault ? reproduce : prove)(workbench, bug)]))
 else if (!(await measure(workbench, opened))) failures++
 const { aborted } = interruption.signal
 // An interrupted benchmark may have a violation in a control, and those runs are the evidence.

@@ -38,6 +38,10 @@ export interface Bug {
   readonly control: Subject
   /** The command that shows the harm, or with `isControl` the same one for the control. It gets `--seed`. */
   prove(isControl: boolean): Command
+  /** The fault that schism lacks. `prove` then names a script, which prints the harm that it sees without schism. */
+  readonly missingFault?: string
+  /** For a bug that needs two faults: the command of `prove` with each of them alone, which must be valid. */
+  readonly halves?: readonly Command[]
   /** The seeds for `prove`, of which one must show the harm. */
   readonly seeds: readonly number[]
   /** Whether this bug has caused the finding. */

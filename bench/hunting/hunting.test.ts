@@ -6,7 +6,7 @@ import type { Bug, Finding } from './bug.ts'
 import { bugs, heldBack } from './bugs.ts'
 import { catalogBugs } from './catalog.ts'
 import { formatScores, type Hunted, listControlViolations, type Measurement, score } from './score.ts'
-import { hunt, prove } from './trials.ts'
+import { hunt, prove, reproduce } from './trials.ts'
 import type { Execution, Sighting, Workbench } from './workbench.ts'
 
 const named = (name: string): Bug => bugs.find((bug) => bug.name === name)!
@@ -21,12 +21,12 @@ const sight = (type: string, atS: number, more: Partial<Finding> = {}): Sighting
   ...more,
 })
 
-test('there are 32 bugs or more: half real, half in replicated systems, and a third held back', () => {
+test('there are 32 bugs or more: half real, 16 or more in replicated systems, and a third held back', () => {
   const share = (isCounted: (bug: Bug) => boolean) => bugs.filter(isCounted).length / bugs.length
   expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length)
   expect(bugs.length).toBeGreaterThanOrEqual(32)
   expect(share(({ isReal }) => isReal)).toBeGreaterThanOrEqual(1 / 2)
-  expect(share(({ area }) => area === 'replicated')).toBeCloseTo(1 / 2, 1)
+  expect(bugs.filter(({ area }) => area === 'replicated').length).toBeGreaterThanOrEqual(16)
   expect(share(({ name }) => heldBack.has(name))).toBeGreaterThanOrEqual(1 / 3)
 })
 
@@ -109,6 +109,17 @@ test('a proof needs the bug’s own anomaly, and a valid control', async () => {
   expect(await tryWith('after-progress', 'valid')).toBe('seed 1: after-progress: text')
   await expect(tryWith('lost', 'valid')).rejects.toThrow('no seed shows it')
   await expect(tryWith('after-progress', 'unknown')).rejects.toThrow("the control's outcome is unknown")
+})
+
+test('a reproduction must see a harm, and none in the control', async () => {
+  const tryWith = (...harms: readonly string[]) =>
+    reproduce(
+      { install: async () => '.' },
+      { ...progress, missingFault: 'slices', prove: (isControl) => ({ argv: ['-p', `'${harms[+isControl]}'`] }) },
+    )
+  expect(await tryWith('garbled', '')).toBe('without schism, which lacks slices: garbled')
+  await expect(tryWith('', '')).rejects.toThrow('sees no harm')
+  await expect(tryWith('garbled', 'lost')).rejects.toThrow('in the control, lost')
 })
 
 describe('the score', () => {

@@ -26,10 +26,12 @@ const INSERTIONS = [
 
 const GO_PATH = 'debian/usr/share/gocode'
 
-const rebuild = async (cwd: string): Promise<void> => {
+const build = async (cwd: string, program: string, ...files: readonly string[]): Promise<void> => {
   const env = { GOPATH: join(cwd, GO_PATH), GO111MODULE: 'off', CGO_ENABLED: '0' }
-  await execa('go', ['build', '-trimpath', '-o', 'server', 'node.go', 'storage.go'], { cwd, env })
+  await execa('go', ['build', '-trimpath', '-o', program, 'node.go', 'storage.go', ...files], { cwd, env })
 }
+
+const rebuild = (cwd: string): Promise<void> => build(cwd, 'server', 'stdio.go')
 
 const project: Project = {
   name: 'raft',
@@ -47,6 +49,12 @@ const project: Project = {
       writeFileSync(file, text.replace(anchor, `${anchor}${added}`))
     }
     await rebuild(folder)
+    await build(folder, 'member', 'member.go', 'network.go', 'discovery.go', 'lease.go', 'compaction.go')
+    for (const plan of Object.values(memberPlans)) {
+      const { episodes } = JSON.parse(readFileSync(join(folder, plan), 'utf8'))
+      for (const nth of [0, 1])
+        writeFileSync(join(folder, `${nth}-${plan}`), JSON.stringify({ episodes: [episodes[nth]] }))
+    }
   },
 }
 
@@ -73,15 +81,36 @@ const proofs = {
   'torn-tail': `--plan crash-again.json ${LOAD} --time-limit 13`,
 }
 
-export const raftBugs = Object.entries(proofs).map(([bug, words]): Bug => {
-  const systems = { subject: specify(bug), control: specify('correct') }
-  return {
-    name: systems.subject.name,
-    isReal: false,
-    area: 'replicated',
-    ...systems,
-    prove: proveByTest(systems, words),
-    seeds: countSeeds(6),
-    explains: explainAny,
-  }
+const specifyMember = (bug: string): Subject => ({
+  name: `raft-${bug === 'correct' ? 'member' : bug}`,
+  project,
+  argv: ['./system.ts'],
+  env: { BUG: bug },
 })
+
+/** Each of these bugs of `member.go` needs both episodes of its plan. */
+const memberPlans = {
+  'wall-clock-lease': 'late-clock.json',
+  'lone-bootstrap': 'lonely-joiner.json',
+  'replaced-log': 'compact-and-kill.json',
+}
+
+const plant = (systems: Pick<Bug, 'subject' | 'control'>, words: string): Bug => ({
+  name: systems.subject.name,
+  isReal: false,
+  area: 'replicated',
+  ...systems,
+  prove: proveByTest(systems, words),
+  seeds: countSeeds(6),
+  explains: explainAny,
+})
+
+export const raftBugs: readonly Bug[] = [
+  ...Object.entries(proofs).map(([bug, words]) => plant({ subject: specify(bug), control: specify('correct') }, words)),
+  ...Object.entries(memberPlans).map(([bug, plan]): Bug => {
+    const systems = { subject: specifyMember(bug), control: specifyMember('correct') }
+    const withPlan = (file: string) =>
+      plant(systems, `--workload register --plan ${file} --concurrency 15 --time-limit 12`)
+    return { ...withPlan(plan), halves: [0, 1].map((nth) => withPlan(`${nth}-${plan}`).prove(false)) }
+  }),
+]

@@ -1,6 +1,7 @@
 /** The two things that the benchmark does with a bug: it proves its harm, and it hunts it. */
+import { execa } from 'execa'
 import { pluralize } from '../../results/report/text.ts'
-import type { Bug, Finding, Subject } from './bug.ts'
+import type { Bug, Command, Finding, Subject } from './bug.ts'
 import type { Hunted } from './score.ts'
 import type { Sighting, Workbench } from './workbench.ts'
 
@@ -10,22 +11,36 @@ const describe = ({ anomalies: [first] }: Finding): string => `${first?.type}: $
 
 /** Executes the plan of a bug until it shows, and then on its control. @throws unless the control is valid */
 export const prove = async (workbench: Executor, bug: Bug): Promise<string> => {
-  const execute = (isControl: boolean, seed: number) => {
-    const command = bug.prove(isControl)
+  const execute = (command: Command, seed: number) => {
     const words = command.argv[0] === 'replay' ? ['--seeds', `${seed}..${seed}`] : ['--seed', `${seed}`]
     return workbench.execute({ ...command, argv: [...command.argv, ...words] })
   }
   let last = ''
   for (const seed of bug.seeds) {
-    const { outcome, sightings } = await execute(false, seed)
+    const { outcome, sightings } = await execute(bug.prove(false), seed)
     const shown = sightings.find(bug.explains)
     last = sightings[0] ? describe(sightings[0]) : outcome
     if (shown === undefined) continue
-    const control = await execute(true, seed)
+    const control = await execute(bug.prove(true), seed)
     if (control.outcome !== 'valid') throw new Error(`with seed ${seed}, the control's outcome is ${control.outcome}`)
+    for (const half of bug.halves ?? []) {
+      const alone = await execute(half, seed)
+      if (alone.outcome !== 'valid') throw new Error(`with seed ${seed}, one fault alone gives ${alone.outcome}`)
+    }
     return `seed ${seed}: ${describe(shown)}`
   }
   throw new Error(`no seed shows it; the last run: ${last}`)
+}
+
+/** Executes the script of a bug that no plan can show. @throws unless it sees the harm, and none in the control */
+export const reproduce = async (workbench: Pick<Workbench, 'install'>, bug: Bug): Promise<string> => {
+  const execute = async ({ argv, project }: Command) =>
+    (await execa(process.execPath, argv, { cwd: await workbench.install(project!) })).stdout
+  const harm = await execute(bug.prove(false))
+  if (harm === '') throw new Error('its reproduction sees no harm')
+  const inControl = await execute(bug.prove(true))
+  if (inControl !== '') throw new Error(`in the control, ${inControl}`)
+  return `without schism, which lacks ${bug.missingFault}: ${harm}`
 }
 
 /** Builds the images of a subject, which must not count as time of its hunts. */

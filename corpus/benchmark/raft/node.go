@@ -1,4 +1,4 @@
-// A Maelstrom node for lin-kv on etcd's raft library. Its argument names the planted bug; without one it is correct.
+// A key-value server on etcd's raft library. stdio.go runs it as a Maelstrom node, and member.go on a network.
 package main
 
 import (
@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
-	"os"
 	"time"
 
 	"go.etcd.io/etcd/raft"
@@ -236,39 +235,5 @@ func (s *server) handle(ready raft.Ready) {
 	}
 	if ready.SoftState != nil && ready.Lead != s.leader {
 		s.follow(ready.Lead)
-	}
-}
-
-func readMessages(inbox chan<- message) {
-	for decoder := json.NewDecoder(os.Stdin); decoder.More(); {
-		var m message
-		must(decoder.Decode(&m))
-		inbox <- m
-	}
-	os.Exit(0)
-}
-
-func main() {
-	if len(os.Args) > 1 {
-		raft.Bug = os.Args[1]
-	}
-	s := &server{out: bufio.NewWriter(os.Stdout)}
-	inbox := make(chan message, 1024)
-	go readMessages(inbox)
-	ticks := time.Tick(tick)
-	for {
-		select {
-		case m := <-inbox:
-			s.receive(m)
-		case <-ticks:
-			if s.node != nil {
-				s.node.Tick()
-			}
-			s.finish(func(r *request) bool { return time.Since(r.began) > requestTimeout })
-		}
-		for s.node != nil && s.node.HasReady() {
-			s.handle(s.node.Ready())
-		}
-		s.out.Flush()
 	}
 }

@@ -64,6 +64,13 @@ func (s *storage) replay(data []byte) (good int) {
 	return good
 }
 
+func encode(record pb.Message) []byte {
+	data, _ := record.Marshal()
+	header := binary.BigEndian.AppendUint32(nil, uint32(len(data)))
+	header = binary.BigEndian.AppendUint32(header, crc32.ChecksumIEEE(data))
+	return append(header, data...)
+}
+
 // save writes one record for all that a Ready must store, so that a power failure keeps all of it or nothing.
 func (s *storage) save(ready raft.Ready) {
 	hasSnapshot := !raft.IsEmptySnap(ready.Snapshot)
@@ -72,10 +79,7 @@ func (s *storage) save(ready raft.Ready) {
 	}
 	record := pb.Message{Snapshot: ready.Snapshot, Entries: ready.Entries,
 		Term: ready.Term, From: ready.Vote, Commit: ready.Commit}
-	data, _ := record.Marshal()
-	header := binary.BigEndian.AppendUint32(nil, uint32(len(data)))
-	header = binary.BigEndian.AppendUint32(header, crc32.ChecksumIEEE(data))
-	_, err := s.file.Write(append(header, data...))
+	_, err := s.file.Write(encode(record))
 	must(err)
 	if ready.MustSync || hasSnapshot {
 		must(s.file.Sync())

@@ -19,3 +19,7 @@ services:
       /usr/lib/postgresql/15/bin/postgres -c config_file=/etc/postgresql/15/main/postgresql.conf
       -c listen_addresses=* -c ssl=off -c idle_in_transaction_session_timeout=5s
     expose: ["5432"]
+  store:
+    extends: app
+    command: python3 src/store.py
+    expose: ["8080"]
