@@ -91,6 +91,7 @@ export { codeOf, fieldsOf, fullMessageOf, isRecord } from '../checkers/core/js-v
 export { withMistake } from '../checkers/core/mistakes.ts'
 /** @internal */
 export { truncate } from '../checkers/shared/format.ts'
+export type { LogLine } from '../checkers/shared/log-events.ts'
 /** @internal */
 export { programContainerSpec } from './backends/shared/node/spec.ts'
 /** @internal */

@@ -76,6 +76,8 @@ export const files = {
   /** The first violation, to paste into a bug report. */
   markdown: 'report.md',
   logs: 'logs',
+  /** The files of the nodes that a failed run has kept. */
+  nodeFiles: 'files',
   /** A text version of the report. It is written for runs whose history may be removed later. */
   summary: 'summary.txt',
 } as const

@@ -124,3 +124,22 @@ test.each([
   writerIn(folder)('verdict.json', JSON.stringify({ ...stored, events, rules }))
   expect(readVerdict(folder).rules!.map(({ isLowerBound }) => isLowerBound)).toEqual(marks)
 })
+
+test('a run and a finding of version 2 open, with every field', () => {
+  const [run, finding] = ['run', 'plan'].map((name) => readRaw(`../2/run/${name}.json`))
+  expect(readRun(join(root, '../2/run'))).toMatchObject({
+    ...run,
+    version: storedVersions.run,
+    command: expect.any(String),
+  })
+  expect(readFinding('../2/run/plan.json')).toMatchObject({ ...finding, version: storedVersions.finding })
+})
+
+test('a verdict, a record of CI and the page of a hunt of version 2 open, with every field', () => {
+  const second = join(root, '../2')
+  const [id] = listHuntIds(join(second, 'store'))
+  const expected = (path: string) => ({ ...readRaw(`../2/${path}`), version: expect.any(Number) })
+  expect(readVerdict(join(second, 'run'))).toMatchObject(expected('run/verdict.json'))
+  expect(readCiRecord(join(second, 'ci.json'))).toMatchObject(expected('ci.json'))
+  expect(readHuntPage(join(second, 'store'), id!)).toMatchObject(expected(`store/pages/${id}.json`))
+})

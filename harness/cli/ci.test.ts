@@ -74,7 +74,7 @@ describe('a matrix with one case of each outcome', () => {
 
   test('exits with 1, because a violation outranks everything, and records every case', () => {
     expect(ended.exitCode).toBe(1)
-    expect(recordIn('all')).toMatchObject({ version: 2, code: 1, matrix: 8, problems: [] })
+    expect(recordIn('all')).toMatchObject({ version: 3, code: 1, matrix: 8, problems: [] })
     expect(cases.map(({ result, reasons, code }) => [result, reasons?.[0]?.code, code])).toEqual([
       ['passed', undefined, 0],
       ['violation', undefined, 1],

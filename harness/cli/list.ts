@@ -3,6 +3,7 @@
 import chalk from 'chalk'
 import { excuses } from '../../checkers/core/excuses.ts'
 import { describeDefault, describeValidValues, type OptionDeclarations } from '../../checkers/core/options.ts'
+import { type ConsistencyModel, consistencyModels, implies } from '../../checkers/shared/promises.ts'
 import { type Conclusion, VALID } from '../../results/contracts/outcome.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { backends, findObstacle } from '../backends/index.ts'
@@ -12,10 +13,24 @@ import { listSystemVersions } from '../backends/shared/versions.ts'
 import { type Catalog, loadCatalog, loadFaultGroups } from '../base/catalog.ts'
 import { collectDefaults } from '../base/define.ts'
 import { listRules } from '../judge/list-rules.ts'
+import { canJudge } from '../judge/promise.ts'
 import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { listKnownBugs } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
+
+const describePromise = (name: ConsistencyModel): string => {
+  const weaker = consistencyModels.filter((one) => one !== name && implies(name, one))
+  const same = weaker.filter((one) => implies(one, name))
+  const below = weaker.filter((one) => !same.includes(one))
+  const next = below.filter((one) => below.every((other) => implies(one, other) || !implies(other, one)))
+  const parts = [
+    ...(name === 'bounded-staleness' ? ['BOUND is a time such as 500ms, or a number such as 3-versions'] : []),
+    ...same.map((one) => `the same as ${one}`),
+    `implies ${next.join(', ') || 'nothing'}`,
+  ]
+  return parts.join('; ')
+}
 
 /** These lists are long, so `schism list` prints one only if the user names it. */
 const longLists = {
@@ -27,6 +42,13 @@ const longLists = {
       isMain: rule.isMain === true,
       situation: rule.situation.text,
       source: rule.source,
+    })),
+  }),
+  promises: ({ workloads }: Catalog) => ({
+    promises: consistencyModels.map((name) => ({
+      name: name === 'bounded-staleness' ? `${name}:BOUND` : name,
+      summary: describePromise(name),
+      workloads: [...workloads].flatMap(([workload, one]) => (one.promises && canJudge(one, name) ? [workload] : [])),
     })),
   }),
   excuses: () => ({
@@ -47,7 +69,7 @@ const plugInKinds = ['systems', 'workloads', 'clients', 'faults', 'templates', '
 const positional = {
   kind: {
     type: 'choice',
-    choices: [...plugInKinds, 'rules', 'excuses', 'known-bugs', 'seeded-bugs'],
+    choices: [...plugInKinds, 'promises', 'rules', 'excuses', 'known-bugs', 'seeded-bugs'],
     summary: `list only ${plugInKinds.join(', ')}, ${Object.keys(longLists).join(', ')}`,
   },
 } as const
@@ -56,6 +78,7 @@ export const listCommand = defineCommand({
   positional,
   examples: [
     ['list faults', 'only the faults'],
+    ['list promises', 'the values of --promise, and the workloads that judge each'],
     ['list rules', 'the rules that each workload checks'],
     ['list excuses', 'each way in which something may pass, and the evidence that it needs'],
     ['list known-bugs', 'published bugs that "schism replay NAME" reproduces'],

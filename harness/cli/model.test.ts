@@ -23,6 +23,7 @@ const described = {
   service: 'the services that take faults; a cluster has a default',
   all: 'do not stop where the command would by default',
   compose: 'the compose files: to test, or to write a test of',
+  hosts: "the user's own machines: to test on, or to check and clean",
 }
 
 test('an option has one description in all commands, or is listed with its meaning', async () => {

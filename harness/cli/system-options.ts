@@ -82,9 +82,26 @@ export const systemOptions = {
   },
   hosts: {
     ...text,
-    summary: 'test servers that already run: HOST:PORT or NAME=HOST:PORT, separated by commas',
+    summary: 'your own machines, separated by commas: [USER@]HOST for a system over ssh, or HOST:PORT with --client',
     repeats: 'option',
   },
+  ports: {
+    ...text,
+    summary: 'with a system and --hosts: all ports of the nodes, such as 2379,2380 or 9100-9200',
+    repeats: 'option',
+  },
+  'ssh-config': { ...text, summary: 'configuration file for ssh to --hosts' },
+  attach: {
+    type: 'flag',
+    summary: 'with a system and --hosts: test the processes that already listen on the first of --ports',
+    group: 'system',
+  },
+  'start-command': { ...text, summary: 'with --attach: command that starts a killed node on its host' },
+  'log-command': { ...text, summary: "with --attach: command that follows a node's log on its host" },
+  tls: { type: 'flag', summary: "with --hosts: carry the clients' connections over TLS", group: 'system' },
+  'tls-ca': { ...text, summary: 'with --hosts: PEM file of the authority that has signed the servers; implies --tls' },
+  'tls-cert': { ...text, summary: "with --hosts: PEM file of the clients' certificate; implies --tls" },
+  'tls-key': { ...text, summary: 'with --tls-cert: PEM file of its key' },
   'fault-command': {
     ...text,
     summary: 'with --hosts: FAULT=COMMAND that injects a fault on {node}, {host}, {port}',
@@ -105,6 +122,11 @@ export const systemOptions = {
 type SystemOption = keyof typeof systemOptions
 export type SystemArguments = Arguments<typeof systemArgument & typeof systemOptions>
 
+const tlsOptions: readonly SystemOption[] = ['tls', 'tls-ca', 'tls-cert', 'tls-key']
+
+const readTlsOptions = (args: SystemArguments) =>
+  omitUndefined({ tls: args.tls, tlsCa: args['tls-ca'], tlsCert: args['tls-cert'], tlsKey: args['tls-key'] })
+
 /** The options that are allowed with `--compose`, `--program` and `--hosts`. */
 const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>>> = {
   compose: [
@@ -120,8 +142,10 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
     'ask-leader',
   ],
   program: ['name', 'node-names'],
-  hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command'],
+  hosts: ['client', 'name', 'ask-leader', 'fault-command', 'heal-command', 'evidence-command', ...tlsOptions],
 }
+
+const sshOptions: readonly SystemOption[] = ['ports', 'ssh-config', 'attach', 'start-command', 'log-command']
 
 /** Parses the system, parameters and options of a test or a hunt. @throws UsageError */
 export const parseSystemRequest = (
@@ -151,6 +175,9 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     throw new UsageError(
       `unexpected argument "${system}"; put a command in quotes: --program '${args.program} ${system}'`,
     )
+  if (way === 'hosts' && system !== undefined) return parseSshSystem(refuseStrayValue(system, args), args, given)
+  const ofSsh = given.find((option) => sshOptions.includes(option))
+  if (ofSsh !== undefined) throw new UsageError(`--${ofSsh}: only works with a system and --hosts`)
   if (way !== undefined && (other ?? system) !== undefined)
     throw new UsageError(
       `${place}: cannot be combined with ${other === undefined ? `the system ${system}` : `--${other}`}`,
@@ -190,6 +217,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
       hosts: demand(splitLists(args.hosts), '--hosts HOST:PORT'),
       client: demand(args.client, clients),
       ...common,
+      ...readTlsOptions(args),
       ...withoutEmpty({
         faultCommand: args['fault-command'],
         healCommand: args['heal-command'],
@@ -209,6 +237,24 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
       allowMounts: args['allow-mount'],
     }),
     ...omitUndefined({ port: args.port }),
+  }
+}
+
+const parseSshSystem = (system: string, args: SystemArguments, given: readonly SystemOption[]): UserSystem => {
+  const astray = given.find((option) => !['hosts', ...sshOptions, ...tlsOptions].includes(option))
+  if (astray !== undefined) throw new UsageError(`--${astray}: cannot be combined with the system ${system}`)
+  const [hosts, ports] = [splitLists(args.hosts), splitLists(args.ports)]
+  if (ports.length === 0)
+    throw new UsageError(
+      '--hosts: expected --ports with all ports of the nodes, such as --ports 2379,2380; schism touches no others',
+    )
+  const { attach, 'ssh-config': sshConfig, 'start-command': startCommand, 'log-command': logCommand } = args
+  return {
+    system,
+    hosts,
+    ports,
+    ...omitUndefined({ sshConfig, attach, startCommand, logCommand }),
+    ...readTlsOptions(args),
   }
 }
 

@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path'
 import { quote } from '../../results/command-line.ts'
 import { DEFAULT_FINDINGS, listFindings, locatePlan } from '../../results/contracts/finding.ts'
 import type { SystemSpec } from '../../results/contracts/run.ts'
+import { findSystemFile } from '../../results/contracts/system-kinds.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { relativePath } from '../../results/platform.ts'
 import { findingToRequest, readFinding } from '../run/request.ts'
@@ -14,7 +15,7 @@ import type { ResolvedSystem } from '../targets/resolve.ts'
 
 /** The folder beside the test file, or else in the working folder. */
 export const locateDefaultFindings = ({ userSystem }: SystemSpec): string =>
-  join(typeof userSystem === 'string' ? dirname(userSystem) : '.', DEFAULT_FINDINGS)
+  join(dirname(findSystemFile(userSystem) ?? '.'), DEFAULT_FINDINGS)
 
 /**
  * Plans the findings of this system that are marked as known. The code that they run is that of `present`.

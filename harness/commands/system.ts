@@ -29,7 +29,20 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
     ...listFilesToLoad(request.parameters, request.plugIns),
   })
   requireImageChoice(request, found)
+  requireFreshData(request, found)
   return found
+}
+
+/** @throws UsageError if the workload would take the data of earlier runs for a violation */
+const requireFreshData = (
+  { parameters: { workload = '' } }: SystemRequest,
+  { hosts, catalog }: ResolvedSystem,
+): void => {
+  const type = catalog.workloads.get(workload)?.client ?? ''
+  if (hosts !== undefined && 'machines' in hosts && hosts.refusedDataTypes.includes(type))
+    throw new UsageError(
+      `workload ${workload}: with --attach, it would see old data; give the system a "setUp" that deletes it`,
+    )
 }
 
 /** @throws UsageError if the request names an image or a version, and the system has no such choice */

@@ -68,8 +68,8 @@ export interface Setup {
 }
 
 /**
- * State that a process keeps when it reopens its client after an error, such as a session token. A process whose
- * operation timed out is retired, and its replacement starts with an empty session.
+ * State that a process keeps when it reopens its client after an error or moves to another node, such as a session
+ * token. A process whose operation timed out is retired, and its replacement starts with an empty session.
  */
 export type Session = Map<string, unknown>
 

@@ -62,9 +62,9 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    */
   refuses?(plan: P, topology: Topology): string | undefined
   /**
-   * What the fault affects. `node` means that its targets stop altogether or leave the cluster. Generated schedules let
-   * two faults overlap only if they affect different things, and let a `node` fault overlap only with faults on other
-   * nodes, because pausing a killed node would test nothing. Absent: overlaps with no other fault.
+   * What the fault affects. `node` means that its targets stop altogether or leave the cluster. Generated schedules and
+   * hunts let two faults overlap if they affect different things. During a `node` fault, only link faults begin on the
+   * same nodes, because a stopped node has no clock to shift. Absent: the fault is combined like a `node` fault.
    */
   readonly acts?: 'links' | 'clock' | 'disk' | 'resources' | 'node'
   /**

@@ -4,6 +4,7 @@
  */
 
 import type { ConsistencyModel } from '../../checkers/shared/promises.ts'
+import type { LogSettings } from './capabilities/logs.ts'
 import type { MemberList } from './capabilities/membership.ts'
 import type { Messages } from './capabilities/messages.ts'
 import type { Clients, Setup, SetupRequest } from './client.ts'
@@ -33,6 +34,11 @@ export interface Claim<Model extends Promised = ConsistencyModel> {
    * any client, even before a restart.
    */
   readonly timestampOrder?: 'session' | 'replica'
+  /**
+   * `sticky`: the promise holds only while a session stays on its node. `moving`: it also holds if the session moves.
+   * Default: moving for a session guarantee such as `read-your-writes`, otherwise sticky.
+   */
+  readonly sessions?: 'sticky' | 'moving'
   /** For the `log` workload: the client can subscribe and commit offsets, so hunts test that too. */
   readonly hasConsumerGroups?: true
   /** A short quote of the claim, with its source. The report shows it beside the result. */
@@ -50,6 +56,12 @@ export interface WallTime {
   readonly ms: number
   readonly withinMs: number
 }
+
+/**
+ * One command of an operator, such as a compaction. The schedule chooses the node, which may be down or cut off. An
+ * error, or five seconds without an answer, is a refusal. A returned string is shown in reports.
+ */
+export type OperatorCommand = (node: ClusterNode, cluster: Cluster, signal: AbortSignal) => Promise<unknown>
 
 export interface Upgrades {
   /** The upgrade path that the vendor supports, oldest version first. */
@@ -120,6 +132,8 @@ export interface System<O extends Options = Options> {
   wallTime?(node: ClusterNode, cluster: Cluster, signal: AbortSignal): Promise<WallTime | undefined>
   /** How nodes are added and removed at run time. Enables the fault `membership`. */
   readonly membership?: MembershipProtocol
+  /** What an operator does to the running system. Schedules have each as `command:NAME`, beside their faults. */
+  readonly commands?: Readonly<Record<string, OperatorCommand>>
   /**
    * Nodes keep all their state in their data folders, so emptying those gives a new cluster. This makes hunts faster.
    */
@@ -135,6 +149,8 @@ export interface System<O extends Options = Options> {
    * leaves. A segmentation fault is still a crash.
    */
   readonly stopsAfter?: 'clock' | 'membership' | 'clock,membership'
+  /** Patterns that fail a run or are ignored, the log files, and the files that a failed run keeps. */
+  readonly logs?: LogSettings
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */
   readonly hasMaelstromFaults?: true
   /**
@@ -158,18 +174,35 @@ export interface System<O extends Options = Options> {
 }
 
 /**
- * Membership changes of a system. `nodes` are all nodes that may ever be members; `messages` connects to nodes of a
- * reference system.
+ * Membership changes of a system. schism starts, stops and wipes the nodes, and the hooks talk to the system. A change
+ * is done when `view` shows it, so `add` and `remove` are repeated until then, each time via another node. `nodes` are
+ * all nodes that may ever be members; `messages` connects to nodes of a reference system. The signal aborts after 1 s.
  */
 export interface MembershipProtocol {
-  /** Asks one node for its member list. */
-  view(via: ClusterNode, nodes: readonly ClusterNode[], signal: AbortSignal, messages: Messages): Promise<MemberList>
-  /** Asks one node to add another. After an error, the change may still have happened or happen later. */
-  add(via: ClusterNode, node: ClusterNode, signal: AbortSignal, messages: Messages): Promise<void>
-  /** Asks one node to remove another. After an error, the change may still have happened or happen later. */
-  remove(via: ClusterNode, node: ClusterNode, signal: AbortSignal, messages: Messages): Promise<void>
+  /** Asks one node for its member list, by the names of `nodes`. */
+  view(
+    via: ClusterNode,
+    nodes: readonly ClusterNode[],
+    signal: AbortSignal,
+    messages: Messages,
+    cluster: Cluster,
+  ): Promise<Pick<MemberList, 'members'> & Partial<MemberList>>
+  /** Asks one node to add another. Omit it if a node joins by starting. */
+  add?(via: ClusterNode, node: ClusterNode, signal: AbortSignal, messages: Messages, cluster: Cluster): Promise<unknown>
+  /** Asks one node to remove another. Omit it if a node leaves by stopping. */
+  remove?(
+    via: ClusterNode,
+    node: ClusterNode,
+    signal: AbortSignal,
+    messages: Messages,
+    cluster: Cluster,
+  ): Promise<unknown>
+  /** A new node must run before `add`, as for `CLUSTER MEET` of Redis. Default: it starts after `add`, as in etcd. */
+  readonly startsFirst?: true
+  /** A node gets its stop signal before `remove`, as for Cassandra's `removenode`. Default: it is killed afterwards. */
+  readonly stopsFirst?: true
   /** Files that an added node needs at its start: absolute path → text. */
-  joining(
+  joining?(
     via: ClusterNode,
     node: ClusterNode,
     nodes: readonly ClusterNode[],

@@ -26,4 +26,6 @@ export interface Topology {
   readonly hasMaelstromFaults?: true
   /** How many nodes may lose their disks at a time, as in `System`. */
   readonly spareDisks?: number
+  /** How long the system takes to replace its leader, if a hunt has measured that. Its timeouts are about as long. */
+  readonly failoverMs?: number
 }

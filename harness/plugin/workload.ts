@@ -1,8 +1,10 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
+
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import type { AtomicSettings } from '../../checkers/data-types/invariants/visits/atomic.ts'
 import type { CallChoices, Observation } from '../../checkers/shared/fault-events.ts'
+import type { LogSettings } from './capabilities/logs.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
@@ -126,6 +128,8 @@ export interface Workload<
   readonly needsPlan?: true
   /** Set if its calls are a few steps in order, so that only the systematic search has runs for it. */
   readonly isVisit?: true
+  /** Adds to the system's settings for logs. */
+  readonly logs?: LogSettings
   /** The user's file that it was loaded from; schism sets it. */
   readonly file?: string
   plan(context: PlanContext<O, NoInfer<L>>): Plan<C>

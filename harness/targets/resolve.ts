@@ -7,6 +7,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
 import type { SystemSpec } from '../../results/contracts/run.ts'
+import { isSshSystem } from '../../results/contracts/system-kinds.ts'
 import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import type { Target } from '../backends/backend.ts'
@@ -24,6 +25,7 @@ import { type ParsedParameters, parseParameters } from '../run/request.ts'
 import { withContainerRules } from './container-rules.ts'
 import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
+import { withOperatorCommands } from './operator-commands.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
 import { DEFAULT_TEST_PARAMETERS, describeTestServices, TEST_CLIENT, withTimeForJobs } from './test-file.ts'
@@ -66,7 +68,7 @@ interface ResolveContext extends UserPlugInFiles {
 /** Resolves a system. A string is a catalog name or a file path. @throws UsageError that says where the problem is */
 export const resolveSystem = async (asked: UserSystem, surroundings: ResolveContext): Promise<ResolvedSystem> => {
   const catalog = await withUserPlugIns(surroundings.catalog, surroundings)
-  const found = await findSystem(asked, { ...surroundings, catalog })
+  const found = withOperatorCommands(await findSystem(asked, { ...surroundings, catalog }))
   const { plugIns = [] } = surroundings
   return plugIns.length === 0 ? found : { ...found, spec: { ...found.spec, plugIns: [...plugIns] } }
 }
@@ -80,6 +82,12 @@ const findSystem = async (
   const at = (path: string): string => (isAbsolute(path) || folder === process.cwd() ? path : join(folder, path))
   const hidden = hideSystemSecrets(asked, catalog)
   const given = revealSystemSecrets(asked)
+  if (isSshSystem(given)) {
+    const { placeOnHosts } = await import('./ssh-system.ts')
+    const found = await findSystem(given.system, { catalog, folder, variables })
+    const placed = placeOnHosts({ ...given, ...(given.sshConfig && { sshConfig: at(given.sshConfig) }) }, found)
+    return { ...placed, spec: { ...placed.spec, userSystem: hidden } }
+  }
   if (typeof given !== 'string' && !('compose' in given)) {
     const { name, system, ...own } =
       'program' in given ? createProgramSystem(given, catalog) : createHostsSystem(given, catalog)

@@ -1,5 +1,7 @@
 /** Takes the secrets out of the description of a user's system, and puts them back before it is used. */
+import { isSshSystem } from '../../results/contracts/system-kinds.ts'
 import type { UserSystem } from '../../results/contracts/user-system.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
 
@@ -9,6 +11,10 @@ const commandLists = ['faultCommand', 'healCommand', 'evidenceCommand'] as const
 const mapSecretTexts = (system: UserSystem, change: (text: string, client?: string) => string): UserSystem => {
   if (typeof system === 'string') return system
   if ('program' in system) return { ...system, program: change(system.program) }
+  if (isSshSystem(system)) {
+    const { startCommand: start, logCommand: log } = system
+    return { ...system, ...omitUndefined({ startCommand: start && change(start), logCommand: log && change(log) }) }
+  }
   const [name = '', ...argument] = system.client.split(':')
   const client = argument.length === 0 ? name : `${name}:${change(argument.join(':'), name)}`
   if ('compose' in system) return { ...system, client }

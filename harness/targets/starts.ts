@@ -20,6 +20,10 @@ export const starterTemplates = {
     summary: 'one TypeScript file',
     next: ['npx schism test ./my-system.ts --workload register --faults kill --time-limit 20'],
   },
+  jepsen: {
+    summary: 'a Jepsen suite for etcd as a system file, a workload and a matrix of tests',
+    next: ['npx schism test ./etcd.ts --workload ./versioned.ts --faults partition,kill --time-limit 20'],
+  },
   stdio: {
     summary: 'a Docker Compose file and a client program, in Python and in bash',
     next: [

@@ -26,6 +26,8 @@ export interface FakeFaultBehaviour {
   readonly holds?: (nth: number) => boolean
   /** Whether the fault is gone after a heal, given the current time in seconds. By default, it always is. */
   readonly heals?: (nowS: number) => boolean
+  /** Whether `heal` works, given the current time in seconds. Otherwise it throws. By default, it always works. */
+  readonly canHeal?: (nowS: number) => boolean
   /** The fault refuses plans whose first target is this node. */
   readonly spares?: string
 }
@@ -55,7 +57,10 @@ export const testFault = (clock: Clock, behaviour: FakeFaultBehaviour = {}): Fau
       return { targets: hit, done: { targets: hit } }
     },
     observe: async () => ({ held, summary: held ? 'shown' : 'not shown' }),
-    heal: () => take(behaviour.healS),
+    heal: async () => {
+      await take(behaviour.healS)
+      if (behaviour.canHeal?.(clock.now() / 1e9) === false) throw new Error('the node is down')
+    },
     healed: async (_, { done }) => {
       const isGone = done.targets.length > 0 && heals(clock.now() / 1e9)
       return { held: isGone, summary: isGone ? 'gone' : 'still there' }

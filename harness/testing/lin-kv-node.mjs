@@ -12,6 +12,9 @@
 //   mute-n1        n0 is correct, and n1 ignores all clients
 //   crash          throws an uncaught TypeError at the 21st request
 //   assertion      reports a failed assertion at its first write, as an Antithesis SDK would
+//   race           prints a report of Go's race detector at the 21st request, and goes on
+//   log-assertion  logs a failed assertion at the 21st request, and goes on
+//   log-corruption logs that its data is corrupt at the 21st request, and goes on
 //   garbage        answers every third read without a value
 //   garbage-code   answers every third read with an error whose code is a string
 //   slow           answers after 100 ms
@@ -60,6 +63,12 @@ const failAssertion = () => {
   writeFileSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT, `${line}\n`)
 }
 
+const logged = {
+  race: 'WARNING: DATA RACE\nWrite at 0xc0 by goroutine 8:\n  main.put()\n\nPrevious read at 0xc0 by goroutine 7:\n  main.get()',
+  'log-assertion': 'Assertion failed: the term never goes back',
+  'log-corruption': 'FATAL: data corruption detected',
+}
+
 /** @returns the fields of the answer; undefined for no answer */
 const answer = (body) => {
   if (body.type === 'init') return {}
@@ -74,6 +83,7 @@ const answer = (body) => {
     if (mode === 'crash') throw new TypeError('the log has a hole')
     if (mode === 'print-garbage') console.log('debug: here')
   }
+  if (counts.requests === HEALTHY_REQUESTS + 1 && Object.hasOwn(logged, mode)) console.error(logged[mode])
   if (mode === 'assertion' && body.type === 'write' && counts.writes++ === 0) failAssertion()
   return handlers[body.type](body)
 }

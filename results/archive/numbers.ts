@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
-import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { isRefusedCommand, readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import { roundToThousandths } from '../../checkers/shared/quantiles.ts'
 import { omitUndefined } from '../defined.ts'
 import { measureHistory } from '../report/measure.ts'
@@ -72,7 +72,7 @@ const faultsOf = (history: History): RunStats['faults'] => {
     return {
       fault: name,
       planned: times,
-      held: own.filter(({ installedAt }) => installedAt !== undefined).length,
+      held: own.filter((one) => one.installedAt !== undefined && !isRefusedCommand(one)).length,
       healed: own.filter(({ healedAt }) => healedAt !== undefined).length,
     }
   })

@@ -26,6 +26,7 @@ const anomaly = z.object({
   summary: z.string().describe('one sentence that describes the anomaly'),
   ops: z.array(index).describe('indexes of the invocations that prove it'),
   elements: z.array(key).exactOptional().describe('affected elements, at most 1000'),
+  log: z.array(z.string()).readonly().exactOptional().describe("the report in the node's log that shows it"),
   reasoning: z
     .array(z.string())
     .readonly()

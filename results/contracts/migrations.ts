@@ -105,11 +105,11 @@ const onlyAddsFields = (fields: Fields): Fields => fields
 
 /** For each format, the step from version 1 to version 2, then that from 2 to 3, and so on. */
 const steps: Partial<Record<Format, readonly ((fields: Fields) => Fields)[]>> = {
-  run: [upgradeSpec],
-  verdict: [upgradeVerdict],
-  finding: [upgradeFinding],
-  ci: [upgradeCi],
-  huntPage: [onlyAddsFields],
+  run: [upgradeSpec, onlyAddsFields],
+  verdict: [upgradeVerdict, onlyAddsFields],
+  finding: [upgradeFinding, onlyAddsFields],
+  ci: [upgradeCi, onlyAddsFields],
+  huntPage: [onlyAddsFields, onlyAddsFields],
 }
 
 /** Returns a schema that also reads the earlier versions of a format, and refuses the later ones. */

@@ -55,7 +55,9 @@ export const runParameters = {
   },
   promise: {
     type: 'text',
-    summary: 'guarantee to check, such as linearizable, eventual or snapshot-isolation',
+    summary:
+      'guarantee to check, such as linearizable, causal, read-your-writes, bounded-staleness:500ms, eventual or ' +
+      'snapshot-isolation (see "schism list promises")',
     usually: "the vendor's; for your own system linearizable, or exactly-once for queues",
   },
   template: {
@@ -137,6 +139,13 @@ export const runParameters = {
       'together (all use the first node)',
     default: 'spread',
   },
+  sessions: {
+    type: 'choice',
+    choices: ['sticky', 'moving'],
+    summary:
+      'whether each client stays on its node, or moves to another four times a second and takes its session along',
+    usually: 'what the system declares; otherwise moving for a session guarantee such as read-your-writes',
+  },
   operationTimeoutMs: {
     type: 'duration',
     unit: 'ms',
@@ -190,6 +199,23 @@ export const runParameters = {
     choices: ['on', 'off'],
     summary: 'whether to check the assertions inside the system',
     usually: 'on',
+  },
+  failOnLog: {
+    type: 'text',
+    summary: 'regular expression for the lines of a log that are violations, such as "corrupt|diverged"',
+    usually: 'reports of sanitizers and race detectors, and failed assertions',
+  },
+  ignoreLog: {
+    type: 'text',
+    summary: 'regular expression for the lines of a log that pass; for a report, also a line of its stack trace',
+  },
+  logFiles: {
+    type: 'text',
+    summary: 'log files or their folders in the nodes, separated by commas; they are judged like the output',
+  },
+  keepFiles: {
+    type: 'text',
+    summary: 'files or folders in the nodes that a failed run keeps, separated by commas',
   },
   expect: {
     type: 'text',

@@ -36,7 +36,10 @@ export const suggestNextSteps = (findings: ReportInput, folder?: string): readon
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
-  const overrides = run === undefined ? adviceForFiles : testsHosts(run) ? adviceForHosts : {}
+  // This repeats `isSshSystem`, whose module would make every check load the schemas.
+  const usesSsh = typeof run?.userSystem === 'object' && 'system' in run.userSystem
+  const onHosts = usesSsh ? adviceForSsh : adviceForHosts
+  const overrides = run === undefined ? adviceForFiles : testsHosts(run) ? onHosts : {}
   const table = { ...advice, ...overrides, ...(isUnchecked(findings) && { interrupted: run && CHECK_SO_FAR }) }
   const name = nameRun(findings, folder)
   const texts = shown.flatMap(({ code }) => {
@@ -114,6 +117,7 @@ const advice: AdviceTable = {
     'npx schism check RUN --check-timeout 10m',
   'out-of-memory': 'Give the checkers more memory: npx schism check RUN --memory 8GB',
   'ambiguous-model': 'Choose the model with --model.',
+  'masked-values': 'Only a running test has the true values. Execute it again: npx schism replay RUN',
   'history-shortened': 'The stored verdict has not been changed. To print it: npx schism show RUN',
   'not-run': undefined,
   'not-reproduced': undefined,
@@ -149,6 +153,12 @@ const adviceForHosts: Partial<AdviceTable> = {
   'not-ready': 'Check the addresses in --hosts, and that the servers are running.',
   'fault-failed': 'Check the commands of the fault by hand.',
   'fault-not-healed': 'The fault may still be in effect on your hosts: check them, and heal it yourself.',
+}
+
+/** Overrides for a system that runs on the user's hosts over ssh. */
+const adviceForSsh: Partial<AdviceTable> = {
+  infrastructure:
+    '"npx schism doctor --hosts …" checks the hosts; "npx schism clean --hosts …" undoes what a run left there.',
 }
 
 const RECORD_MORE = 'Record a longer history, in which writes and reads complete with the type ok.'

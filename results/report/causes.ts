@@ -37,6 +37,9 @@ export const adviceForMistakes: Readonly<Record<Mistake, string>> = {
     'Make both sides give the same key: pick it from each effect in the query, and from the input with a third argument of ' +
     'exactlyOnce, such as ({ key }) => key. If the keys are null, check that the action sends an object, not JSON text.',
   'check-threw': 'Correct the check of this invariant, so that it handles the answer above.',
+  'membership-hooks':
+    'Check "membership" of the system against docs/guides/extending.md. If it is right, the logs of the nodes say ' +
+    'why the system has not made the change.',
 }
 
 /** Mistakes that only the words of a container runtime or a registry show, which a reason quotes. */

@@ -7,7 +7,7 @@ import type { VerdictRecord } from '../contracts/run.ts'
 import { buildFatePlot, FATES, type FatePlot } from './fates.ts'
 
 const verdictOf = (checkers: VerdictRecord['checkers'], lost: readonly number[] = []): VerdictRecord => ({
-  version: 2,
+  version: 3,
   input: 'x',
   valid: true,
   outcome: 'valid',

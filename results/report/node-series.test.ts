@@ -4,7 +4,7 @@ import type { VerdictRecord } from '../contracts/run.ts'
 import { buildConvergenceSeries } from './node-series.ts'
 
 const verdict: VerdictRecord = {
-  version: 2,
+  version: 3,
   input: 'x',
   valid: true,
   outcome: 'valid',

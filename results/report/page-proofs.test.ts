@@ -18,7 +18,7 @@ const proofsOf = (history: History, anomaly: Partial<FoundAnomaly>, change: Part
   pageProofs(
     history,
     {
-      version: 2,
+      version: 3,
       input: 'x',
       valid: false,
       outcome: 'violation',

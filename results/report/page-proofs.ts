@@ -13,7 +13,7 @@ import { buildProof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
 import type { RunEvents } from './run-events.ts'
 import { buildSessionViews } from './session-view.ts'
-import { listSentStatements } from './statements.ts'
+import { listLoggedLines, listSentStatements } from './statements.ts'
 import { countLeadingSpaces, formatCount, keepFirstLines, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
@@ -110,7 +110,7 @@ const pageProof = (
       text: printableLine(step.trimStart(), 1000),
       indent: countLeadingSpaces(step),
     })),
-    statements: listSentStatements(history, operations),
+    statements: [...listSentStatements(history, operations), ...listLoggedLines(anomaly)],
     sessions: buildSessionViews(history, found, cuts),
     elements: elements.slice(0, ELEMENTS_MAX).map((element) => printableLine(String(element), 60)),
     /** The faults and leader changes during the proof, or a note that no fault was active. */

@@ -34,7 +34,7 @@ const phase = { kind: 'phase', phase: 'main' }
 const told = (history: History, ops = indexesOf(history)): readonly string[] => {
   const anomaly = { checker: 'set', type: 'lost', summary: '7 is lost', ops }
   const verdict: VerdictRecord = {
-    version: 2,
+    version: 3,
     input: 'x',
     valid: false,
     outcome: 'violation',

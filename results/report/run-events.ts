@@ -6,7 +6,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import { readPowerLosses, readRequestHit } from '../../checkers/shared/fault-effects.ts'
 import { type Episode, type Json, readEpisodes, readObservations } from '../../checkers/shared/fault-events.ts'
-import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { isRefusedCommand, readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import type { ClusterNumbers } from '../archive/verdict.ts'
 import { omitUndefined } from '../defined.ts'
 import { readJepsenEpisodes } from './jepsen-faults.ts'
@@ -88,8 +88,8 @@ const readJepsenFaults = (history: History, endNs: number): readonly FaultView[]
   })
 
 export const countRunEvents = ({ faults, skipped, leaders, recoveryMs, ...events }: RunEvents): ClusterNumbers => ({
-  installed: faults.filter(({ installed }) => installed).length,
-  planned: faults.length + skipped.length,
+  installed: faults.filter(({ installed, isCommand }) => installed && !isCommand).length,
+  planned: faults.filter(({ isCommand }) => !isCommand).length + skipped.length,
   ...(leaders.length > 0 && { leaderChanges: events.leaderChanges.length }),
   ...(events.isLeaderInferred && { isLeaderInferred: true }),
   ...omitUndefined({ recoveryMs }),
@@ -122,7 +122,7 @@ const faultView = (episode: Episode, endNs: number) => {
   const { atRequest, atSystemCall } = episode.effects
   const hit = readRequestHit(episode)
   const hasPlace = hit !== null || (atSystemCall === true && episode.done != null)
-  const hasEffect = installedAt !== undefined && episode.evidence?.held !== false
+  const hasEffect = installedAt !== undefined && episode.evidence?.held !== false && !isRefusedCommand(episode)
   return {
     episode: episode.episode,
     name: faultName(episode.fault, episode.episode),
@@ -133,6 +133,7 @@ const faultView = (episode: Episode, endNs: number) => {
     planned: describePlan(hit?.name ?? atRequest ?? episode.planned),
     /** Whether it acts at one request or system call. Only its evidence names that. */
     isAtOnePlace: hasPlace || atRequest !== undefined,
+    ...(episode.effects.isCommand && { isCommand: true }),
     /** Whether it may leave files half written. */
     tearsData: episode.harm === 'tears-data',
     /** The ends of the request that it has hit. */

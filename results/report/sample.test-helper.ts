@@ -201,7 +201,7 @@ const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictR
   const acknowledged = [...history].filter(({ type, f }) => type === 'ok' && f === 'add').length
   const stats = broken ? { lost: gone.length - 1, acknowledged } : {}
   return {
-    version: 2,
+    version: 3,
     input: '/tmp/run',
     valid: !broken,
     anomalies: broken ? [anomaly] : [],
@@ -227,7 +227,7 @@ const sampleRecord = (workload: 'set' | 'register', cuts: readonly number[]): Ru
   const system = workload === 'set' ? 'redis-sentinel' : 'etcd'
   const plan = { shape: 'isolate', targets: 'primary' }
   return {
-    version: 2,
+    version: 3,
     id: `20260102T030405Z-${system}-${workload}`,
     startedAt: '2026-01-02T03:04:05.000Z',
     command: `schism test ${system} --workload ${workload} --faults partition --nodes 3 --time-limit 60 --rate 70 --seed 45100`,

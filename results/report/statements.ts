@@ -3,6 +3,7 @@
  * mention. A history may come from anywhere, so fields of the wrong type count as absent.
  */
 
+import type { Anomaly } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
@@ -31,4 +32,14 @@ export const listSentStatements = (
     .flatMap(([name, text]) => (words.has(name) ? [printableLine(String(text), 2 * LINE_MAX)] : []))
   if (definitions.length === 0) return groups
   return [...groups, { heading: 'the run began with', texts: definitions }]
+}
+
+const LOG_LINES_MAX = 30
+
+/** Returns the lines of a log that show an anomaly: one group, or none. */
+export const listLoggedLines = ({ node, log = [] }: Pick<Anomaly, 'node' | 'log'>) => {
+  const texts = log
+    .slice(0, LOG_LINES_MAX)
+    .map((text) => (/^\s/.test(text) ? '  ' : '') + printableLine(text.trim(), LINE_MAX))
+  return texts.length === 0 ? [] : [{ heading: `the log of ${printableLine(node ?? 'the node', 60)} says`, texts }]
 }

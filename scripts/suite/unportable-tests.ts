@@ -5,7 +5,7 @@
 
 /** Tests that need Linux: they use /proc, 127.0.0.2, GNU tar, or the helper programs for Linux containers. */
 const linuxOnly = [
-  'harness/backends/docker/programs',
+  'harness/backends/shared/agent/programs',
   'harness/backends/shared/engine/engine',
   'harness/backends/docker/tunnel/tunnel',
 ]

@@ -16,7 +16,7 @@ import {
   runParameters,
   toConfigName,
 } from '../../../results/contracts/run-parameters.ts'
-import { composeSystem, hostsSystem, programSystem } from '../../../results/contracts/user-system.ts'
+import { composeSystem, hostsSystem, programSystem, sshSystem } from '../../../results/contracts/user-system.ts'
 import { UsageError } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
@@ -66,6 +66,11 @@ const systemKinds = [
   }),
   programSystem.extend(promise),
   hostsSystem.extend({ hosts: oneOrMore(z.string()), ...promise }),
+  sshSystem.extend({
+    hosts: oneOrMore(z.string()),
+    ports: oneOrMore(z.union([z.string(), z.int().transform(String)])),
+    ...promise,
+  }),
 ] as const
 
 /**

@@ -5,7 +5,7 @@ import type { Checker } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
 import { isJsValue, toRecordable } from '../../../checkers/core/js-values.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
-import type { ConsistencyModel, IsolationLevel } from '../../../checkers/shared/promises.ts'
+import { type ConsistencyModel, type IsolationLevel, modelsWithoutRealTime } from '../../../checkers/shared/promises.ts'
 import type { VerdictRecord } from '../../../results/contracts/run.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -13,7 +13,6 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import { chooseCheckers, OptionError } from '../../judge/choose.ts'
 import type { CheckerChoice } from '../../judge/input.ts'
 import { DEFAULT_CHECK_LIMITS, startLimits } from '../../judge/limits.ts'
-import { CONSISTENCY_LEVELS } from '../../judge/no-real-time.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
 import { judgeHistory, withReasons } from '../../judge/record.ts'
 import type { ModelName } from '../../plugin/names.ts'
@@ -171,7 +170,7 @@ const decideAnonymous = (
   checkers: Readonly<Record<string, Checker>>,
 ): AnonymousCallPolicy => {
   const refused = [model, ...consistency].find(
-    (name) => [...CHECKS_NEEDING_CLIENTS, ...CONSISTENCY_LEVELS].includes(name) || name.includes('session'),
+    (name) => [...CHECKS_NEEDING_CLIENTS, ...modelsWithoutRealTime].includes(name) || /session|sequential/.test(name),
   )
   if (refused !== undefined) return { refused }
   return Object.keys(checkers).join() === 'linearizable' ? 'shared' : 'single'

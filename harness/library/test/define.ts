@@ -27,7 +27,7 @@ const PARAMETERS = {
 } as const
 const FIELDS = [
   ...['compose', 'name', 'visit', 'reads', 'outside', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
-  'deadline',
+  ...['deadline', 'logs'],
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),
@@ -172,6 +172,7 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
       needs: { repeats: 'a visit', recordsFileChanges: true },
     }),
     outsideHosts: Object.keys(test.outside ?? {}),
+    ...omitUndefined({ logs: test.logs }),
     hasOwnSettleTime: settle !== undefined,
     plan: ({ random, options, servers = [] }) =>
       planTest(

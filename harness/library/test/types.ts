@@ -1,10 +1,12 @@
 /** The public types of `schism/test`. */
+
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Condition, InvariantContext } from '../../../checkers/data-types/invariants/conditions.ts'
 import type { AtomicSettings } from '../../../checkers/data-types/invariants/visits/atomic.ts'
 import type { TimedObservation } from '../../../checkers/shared/fault-events.ts'
+import type { LogSettings } from '../../plugin/capabilities/logs.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Random } from '../../plugin/random.ts'
 
@@ -225,6 +227,8 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
    * As `--faults`, such as `['kill', 'slow:api-db:100ms']`. Default: partition, slow, pause and kill; in a hunt, all.
    */
   readonly faults?: readonly string[]
+  /** Patterns for the services' logs, such as `{ failOn: [/ERROR/] }`, and the files that a failed run keeps. */
+  readonly logs?: LogSettings
   /** Default: 30 s. */
   readonly timeLimit?: Duration
   /** Calls per second, for all clients together. Default: 50. */

@@ -51,7 +51,7 @@ export const sampleOutcomes = {
 } satisfies Record<string, Partial<CaseRecord>>
 
 export const makeRecord = (cases: readonly CaseRecord[], given: Partial<CiRecord> = {}): CiRecord => ({
-  version: 2,
+  version: 3,
   schism: '0.1.0',
   startedAt: '2026-11-21T17:05:29.123Z',
   tookMs: 8000,

@@ -158,7 +158,9 @@ const numberLines = (findings: ReportInput, history: History): readonly string[]
   const { recoveryMs, leaderChanges = 0 } = cluster ?? {}
   const { installed = 0, planned = 0 } = faultCounts ?? {}
   const isKnown = faultCounts !== undefined
-  const names = countNames(faults.filter((fault) => fault.installed))
+  const names = countNames(faults.filter((fault) => fault.installed && !fault.isCommand))
+  const commands = faults.filter(({ isCommand }) => isCommand)
+  const accepted = commands.filter(({ hasEffect }) => hasEffect)
   const facts = [
     ...(measures.okPerSecond === 0 && !isKnown ? [] : [`${formatRate(measures.okPerSecond)} ok operations a second`]),
     ...(planned > 0
@@ -166,6 +168,9 @@ const numberLines = (findings: ReportInput, history: History): readonly string[]
       : isKnown
         ? ['no faults']
         : []),
+    ...(commands.length > 0
+      ? [`${formatCount(accepted.length)} of ${pluralize(commands.length, 'command')} accepted${countNames(accepted)}`]
+      : []),
     ...(isKnown && cluster && (!testsApplication(run) || leaderChanges > 0) ? [countLeaderChanges(cluster)] : []),
     ...(recoveryMs === undefined || planned === 0
       ? []

@@ -7,7 +7,7 @@ test('no text of the tested system becomes markup on the page of a hunt', async 
   const rule = { checker: text, name: text, says: text, source: text, situation: text, status: 'held' } as const
   const cells = [{ counts: { broken: 1 }, links: [{ text, run: text }] }]
   const page: HuntPage = {
-    version: 2,
+    version: 3,
     updatedAt: '2027-01-01T00:00:00Z',
     outcome: 'running',
     system: text,

@@ -7,7 +7,7 @@ import { findMarkedOperation } from '../graph.ts'
 import { headline, type Tone } from '../headline.ts'
 import { buildProof, formatOperationCells, operationHeaders, type Proof } from '../proof.ts'
 import { describeProofContext } from '../proof-context.ts'
-import { listSentStatements } from '../statements.ts'
+import { listLoggedLines, listSentStatements } from '../statements.ts'
 import { describeActor, describeRow, describeStory, type Story, type StoryRow } from '../story/story-text.ts'
 import { shortenAroundTerms } from '../story/terms.ts'
 import { textTable } from '../terminal.ts'
@@ -68,8 +68,8 @@ export const proofLines = (found: Proof): readonly string[] => {
   ]
 }
 
-export const statementLines = (history: History, { operations }: Proof): readonly string[] =>
-  listSentStatements(history, operations).flatMap(({ heading, texts }) => [
+export const statementLines = (history: History, { operations, anomaly }: Proof): readonly string[] =>
+  [...listSentStatements(history, operations), ...listLoggedLines(anomaly)].flatMap(({ heading, texts }) => [
     heading,
     ...texts.flatMap((text) => indented(text, 2)),
   ])

@@ -4,6 +4,7 @@
  */
 import { stripVTControlCharacters } from 'node:util'
 import type { RunRecord } from '../../contracts/run.ts'
+import { describeExcuses } from '../excuses.ts'
 import { buildReportInput, describeSystem } from '../findings.ts'
 import { findMarkedOperation } from '../graph.ts'
 import { formatPromise, headline } from '../headline.ts'
@@ -11,7 +12,7 @@ import { buildProof, formatOperationCells, operationHeaders, type Proof } from '
 import { describeProofContext } from '../proof-context.ts'
 import { listBrokenRules } from '../rules.ts'
 import { withServers } from '../servers.ts'
-import { listSentStatements } from '../statements.ts'
+import { listLoggedLines, listSentStatements } from '../statements.ts'
 import { buildStory } from '../story/story.ts'
 import { describeRow, describeStory } from '../story/story-text.ts'
 import { joinBlocks, textTable } from '../terminal.ts'
@@ -62,6 +63,7 @@ export const markdownReport = (given: ConsoleReport & { readonly run: RunRecord 
     'Broken rule': listBrokenRules(verdict)[0],
     Promised: formatPromise(findings),
     Tested: `${describeSystem(run)}, ${pluralize(run.nodes, 'node')}, workload ${printableLine(run.workload, 60)}`,
+    Excused: describeExcuses(verdict.excuses).join('; '),
     Run: `backend ${run.backend}, seed ${run.seed}`,
   }
   const page = joinBlocks([
@@ -71,6 +73,7 @@ export const markdownReport = (given: ConsoleReport & { readonly run: RunRecord 
       ...listProofLines(proof),
       ...listSentStatements(history, proof.operations).flatMap((one) => [one.heading, ...one.texts]),
     ]),
+    ...listLoggedLines(anomaly).map((one) => toSection(one.heading, one.texts)),
     story === undefined
       ? []
       : toSection(

@@ -41,9 +41,9 @@ export const toLeaderRow = ({ timeNs, to }: LeaderChange): StoryRow => ({
 })
 
 /** An anomaly that no operation shows, such as a crash or a failed assertion, is the wrong row itself. */
-export const toFailureRows = ({ type, ops, node = 'a node', time, summary }: FoundAnomaly): readonly StoryRow[] => {
+export const toFailureRows = (anomaly: FoundAnomaly): readonly StoryRow[] => {
+  const { type, rule, ops, node = 'a node', time, summary } = anomaly
   if (time === undefined || (type !== 'crash' && ops.length > 0)) return []
-  return [
-    { at: time, kind: 'wrong', from: '', text: printableLine(type === 'crash' ? `${node} crashes` : summary, 200) },
-  ]
+  const text = type === 'crash' ? `${node} crashes` : rule === 'log' ? `${node} logs the bug` : summary
+  return [{ at: time, kind: 'wrong', from: '', text: printableLine(text, 200) }]
 }

@@ -11,9 +11,8 @@ import type { History } from '../../../checkers/core/history/history.ts'
 import { availabilityChecker } from '../../../checkers/run/availability.ts'
 import { loadCatalog, loadPlugIn } from '../../../harness/base/catalog.ts'
 import { explainViolation } from '../../../harness/judge/explanation.ts'
-import { scanLogFolder } from '../../../harness/judge/node-logs.ts'
 import { planWorkload } from '../../../harness/judge/plan-workload.ts'
-import { makeVerdictRecord, withNotes } from '../../../harness/judge/record.ts'
+import { makeVerdictRecord } from '../../../harness/judge/record.ts'
 import { readEvidence } from '../../../harness/judge/report.ts'
 import { judgeRules } from '../../../harness/judge/rules.ts'
 import { planRun } from '../../../harness/run/plan.ts'
@@ -49,7 +48,7 @@ const whole = async (name: string): Promise<RecordedRun> => {
   const run = readRun(join(folder, name))
   const { history } = readHistory(join(folder, name, 'history.jsonl'))
   const logs = join(folder, name, 'logs')
-  const verdict = await judged(run, history, scanLogFolder(logs, unlimited))
+  const verdict = await judged(run, history)
   const spans = findRelevantSpans(history, verdict)
   return { run, history, verdict, logs: nodeLogs(logs, run, spans) }
 }
@@ -63,7 +62,7 @@ const planned = async (name: Planned): Promise<RecordedRun> => {
     startedAt: '2026-11-20T09:30:00.000Z',
     environment: { schism: '0.1.0', node: 'v20.20.2', engine: 'docker 20.10.24' },
   }
-  return { run, history, verdict: await judged(run, history, []), logs: [] }
+  return { run, history, verdict: await judged(run, history), logs: [] }
 }
 
 type Planned = Exclude<RecordedRunName, 'redis-sentinel-set'>
@@ -93,7 +92,7 @@ const requests: Readonly<Record<Planned, Pick<RunRequest, 'system' | 'seed' | 'o
   },
 }
 
-const judged = async (run: RunRecord, history: History, notes: readonly string[]): Promise<VerdictRecord> => {
+const judged = async (run: RunRecord, history: History): Promise<VerdictRecord> => {
   const workload = await loadPlugIn('workloads', run.workload)
   // These runs were recorded without the final recovery probe, so skip its checker.
   const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
@@ -101,6 +100,6 @@ const judged = async (run: RunRecord, history: History, notes: readonly string[]
   const verdicts = Object.entries(checkers).map(
     ([name, check]) => [name, judgeRules(check.rules ?? [], check(history, unlimited), history)] as const,
   )
-  const verdict = withNotes(makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts)), notes)
+  const verdict = makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts))
   return explainViolation(verdict, checkers, history, unlimited)
 }
