@@ -86,6 +86,7 @@ export const COMMANDS = {
     action: 'integer',
   },
   change_packet: { id: 'integer', forward: 'bytes', reply: 'bytes', ending: 'integer' },
+  slice_link: { ...LINK, slicing: 'integer' },
   clear_trap: { id: 'integer' },
   add_disk: { ...NODE, folder: 'text', rules: 'integer' },
   stall_disk: { ...NODE, isOn: 'flag' },
@@ -111,6 +112,11 @@ export const COMMANDS = {
 
 /** The arguments of each question, and its answer. */
 export const QUERIES = {
+  cut_message: [
+    { id: 'integer', place: 'integer', resets: 'flag', pause: 'integer', mayWait: 'flag' },
+    { isEarly: 'flag', kept: 'integer', head: 'integer', size: 'integer' },
+  ],
+  count_sliced: [LINK, { count: 'integer' }],
   count_silenced: [NODE, { count: 'integer' }],
   change_address: [{ ...NODE, host: 'integer', clients: 'node' }, { host: 'integer' }],
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
@@ -170,6 +176,7 @@ export const EVENTS = {
     toPort: 'integer',
     sentAt: 'integer',
     loss: 'text',
+    slices: 'text',
     bytes: 'bytes',
   },
   disk_call: { node: 'integer', action: 'text', file: 'text', detail: 'text', bytes: 'bytes' },

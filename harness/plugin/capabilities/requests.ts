@@ -3,6 +3,8 @@
  * carries every packet.
  */
 
+import type { Link } from './traffic.ts'
+
 /** A request that has been sent over TCP. Its ends are names of nodes or helpers, or `clients`. */
 export type SentRequest = {
   readonly from: string
@@ -54,6 +56,29 @@ export interface RequestTrap {
   readonly action: 'pass' | 'lose' | 'hold' | ((packet: Buffer, request: SentRequest) => PacketChange)
 }
 
+/**
+ * Where a message can be divided, in the order of the supervisor. The `head` is that of HTTP/1, or else a binary
+ * header or the first line. `middle` is that of the body, if there is one. `letter` is within a letter of UTF-8.
+ */
+export const MESSAGE_PLACES = ['first-byte', 'head', 'middle', 'letter', 'last-byte'] as const
+
+/**
+ * How messages arrive: divided at one place or `everywhere`, or `joined` with those that follow soon. With `in-turn`,
+ * each kind of message gets all the others, one after another.
+ */
+export const SLICINGS = [...MESSAGE_PLACES, 'joined', 'everywhere', 'in-turn'] as const
+export type Slicing = (typeof SLICINGS)[number]
+
+/** How a sender leaves within its request. The pause lies between its last byte and the end of the connection. */
+export interface Departure {
+  readonly place: (typeof MESSAGE_PLACES)[number]
+  readonly by: 'close' | 'reset'
+  readonly pauseMs: number
+}
+
+/** The bytes of a message that have arrived, those that were sent, and those of its head if it is HTTP/1. */
+export type CutMessage = { readonly kept: number; readonly size: number; readonly head?: number }
+
 export interface Requests {
   /**
    * Waits for a request or its answer, and acts on it. No node runs between that moment and the end of this call.
@@ -61,6 +86,16 @@ export interface Requests {
    * @returns undefined if nothing has come within `waitMs`
    */
   trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined>
+  /**
+   * Delivers only the start of the request that this owner holds, and ends its connection. The sender gets no answer.
+   * @returns undefined if the connection has ended before
+   */
+  cut(owner: string, departure: Departure): Promise<CutMessage | undefined>
+  /** Changes how the bytes arrive on exactly these links. All of them arrive, in their order. */
+  slice(links: readonly Link[], slicing: Slicing): Promise<void>
+  stopSlicing(): Promise<void>
+  /** The links on which the last `slice` has changed a message. */
+  listSliced(): Promise<readonly Link[]>
   /** Whether a node still keeps a connection open that has ended in `silence`. */
   waitsInSilence(node: string): Promise<boolean>
   /** Delivers what this owner holds. Idempotent. */

@@ -27,11 +27,13 @@ const toRow = (step: Step, shorten: Shorten): StoryRow => {
   if (to === undefined) return { ...row, kind: isPrinted ? 'print' : 'event', ...(loss && { harm: `later ${loss}` }) }
   const [, reason = fate, connection] = /^(.*), (#\d+)( back)?$/.exec(fate) ?? []
   const harm = isLost ? `lost: ${printableLine(reason, 60)}` : `${formatDuration((at - sentAt) / 1e6)} late`
+  const [slices] = /in slices of [\d +]{1,80} bytes/.exec(fate) ?? []
   return {
     ...row,
     kind: 'message',
     to: toName(to),
     ...(connection !== undefined && { connection }),
+    ...(slices && { harm: slices }),
     ...(isHitByFault(step) && { harm }),
   }
 }

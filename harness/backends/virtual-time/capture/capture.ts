@@ -119,8 +119,9 @@ export class Capture {
 
 /** A lost packet is listed at the time at which it was sent, because TCP may give it up only minutes later. */
 const formatPacket = (packet: Omit<Packet, 'bytes'>, text: string, names: readonly string[]): string => {
-  const { connection, isFromOpener, from, to, at, sentAt, loss } = packet
-  const fate = loss || `${((at - sentAt) / 1e6).toFixed(3)} ms`
+  const { connection, isFromOpener, from, to, at, sentAt, loss, slices } = packet
+  const parts = slices && ` in slices of ${slices.replaceAll(' ', ' + ')} bytes`
+  const fate = loss || `${((at - sentAt) / 1e6).toFixed(3)} ms${parts}`
   const way = `${names[from]} ${loss ? '-x' : '->'} ${names[to]}`
   const details = connection === 0 ? fate : `${fate}, #${connection}${isFromOpener ? '' : ' back'}`
   return formatMessageLine(loss ? sentAt : at, `${way} (${details}) ${text}`)

@@ -98,9 +98,7 @@ describe('HTTP/2', () => {
   })
 
   test('the text is the same however the frames are split into packets', () => {
-    const first = parts.findIndex(([way]) => way === '>')
-    const rest = splitIntoBytes(parts.toSpliced(first, 1))
-    expect(readDialogues([parts[first]!, ...rest])).toEqual(dialogues)
+    expect(readDialogues(splitIntoBytes(parts))).toEqual(dialogues)
   })
 
   test('a connection is recognized if its server speaks first', () => {

@@ -47,7 +47,7 @@ const CONVERSATION = [
 
 test('statements, parameters, rows and errors are readable, however they are split into packets', () => {
   expect(read(...parts).join(' ')).toBe(CONVERSATION)
-  expect(read(parts[0]!, ...splitIntoBytes(parts.slice(1))).join(' ')).toBe(CONVERSATION)
+  expect(read(...splitIntoBytes(parts)).join(' ')).toBe(CONVERSATION)
 })
 
 test('the stored packets have the statements, but no password and nothing of a login but its settings', () => {

@@ -10,7 +10,7 @@ import { addGivenVariables, addSecret } from '../../../base/secrets.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { importBuilt } from '../../../testing/built.ts'
 import { mutatedText } from '../../../testing/mutations.ts'
-import { type Part, read, readOrGiveUp, readStored, toPacket } from '../testing/traffic.ts'
+import { type Part, read, readOrGiveUp, readStored, splitIntoBytes, toPacket } from '../testing/traffic.ts'
 import { maskBytes, maskPackets, trimMasks } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
@@ -97,10 +97,13 @@ describe('a connection is readable', () => {
   })
 
   test('however its messages are split into packets', () => {
-    const bytewise = postgres
-      .slice(3)
-      .flatMap(([way, bytes]) => [...Buffer.from(bytes)].map((byte): Part => [way, Buffer.of(byte)]))
-    expect(read(...postgres.slice(0, 3), ...bytewise).join(' ')).toBe(read(...postgres).join(' '))
+    const http: readonly Part[] = [GET, ['<', 'HTTP/1.1 204 Done\r\n\r\n']]
+    const redis: readonly Part[] = [
+      ['>', '*1\r\n$4\r\nPING\r\n'],
+      ['<', '$2\r\n\u00e9\r\n'],
+    ]
+    for (const parts of [postgres, postgres.slice(2), http, redis])
+      expect(read(...splitIntoBytes(parts)).join(' ')).toBe(read(...parts).join(' '))
   })
 
   test('with Redis', () => {

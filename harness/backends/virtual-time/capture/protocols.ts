@@ -18,6 +18,21 @@ const PROTOCOLS: readonly Protocol[] = [http, http2, postgres, mysql, redis]
 
 const isTls = (bytes: Buffer): boolean => bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
 
+/** The first message of a connection may come in slices. This much of it must show the protocol. */
+const MAX_FIRST = { packets: 1000, bytes: 8192 }
+
+const findProtocol = (packets: readonly Packet[]): Protocol | undefined => {
+  const { isFromOpener } = packets[0]!
+  let start = Buffer.alloc(0)
+  for (const packet of packets.slice(0, MAX_FIRST.packets)) {
+    if (packet.isFromOpener !== isFromOpener || start.length > MAX_FIRST.bytes) break
+    start = Buffer.concat([start, packet.bytes])
+    const found = PROTOCOLS.find((one) => one[isFromOpener ? 'matches' : 'matchesGreeting']?.(start))
+    if (found) return found
+  }
+  return undefined
+}
+
 interface Line {
   /** A stream has a connection number of its own here, so that the report pairs each answer with its request. */
   readonly packet: Packet
@@ -55,11 +70,13 @@ class Decoding {
     }
     this.lastNumber = masked.reduce((max, { connection }) => Math.max(max, connection), 0)
     const connections = new Map<number, (packet: Packet, raw: Buffer) => void>()
+    const packetsOf = Map.groupBy(masked, ({ connection }) => connection)
+    const open = (number: number) => this.openConnection(packetsOf.get(number)!)
     for (const [nth, packet] of masked.entries()) {
       const { connection, bytes } = packet
       if (connection === 0) this.append(this.addLine(packet), `UDP ${this.describeUnknown(packet)}`)
       else if (bytes.length === 0) this.append(this.addLine(packet), 'resets the connection')
-      else connections.getOrInsertComputed(connection, () => this.openConnection(packet))(packet, captured[nth]!.bytes)
+      else connections.getOrInsertComputed(connection, open)(packet, captured[nth]!.bytes)
     }
   }
 
@@ -84,8 +101,8 @@ class Decoding {
     return isTls(packet.bytes) ? `${bytes.length} encrypted bytes` : toPrintableText(bytes)
   }
 
-  private openConnection(first: Packet): (packet: Packet, raw: Buffer) => void {
-    let packet = first
+  private openConnection(packets: readonly Packet[]): (packet: Packet, raw: Buffer) => void {
+    let packet = packets[0]!
     let isCoded = false
     const lastLines = new Map<number, { line: Line; source: Packet; isHead: boolean }>()
     const say: Output['say'] = (text, stream = 0, isHead = false) => {
@@ -102,8 +119,7 @@ class Decoding {
       isCoded = true
       this.stored.getOrInsert(packet, []).push(...parts)
     }
-    const protocol = PROTOCOLS.find((one) => one[first.isFromOpener ? 'matches' : 'matchesGreeting']?.(first.bytes))
-    let readers = protocol?.open({ ...this.masks, say, store })
+    let readers = findProtocol(packets)?.open({ ...this.masks, say, store })
     return (next, raw) => {
       packet = next
       if (isCoded) store()

@@ -1,10 +1,19 @@
 /** Records the requests between jails, and sets traps for them (`supervisor/network/traps.c`). */
 
 import { omitUndefined } from '../../../../results/defined.ts'
-import { type Clock, milliseconds } from '../../../base/clock.ts'
+import { type Clock, milliseconds, sleep } from '../../../base/clock.ts'
 import { findSecretInWords } from '../../../base/secrets.ts'
-import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
-import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
+import {
+  type CutMessage,
+  type Departure,
+  MESSAGE_PLACES,
+  type Requests,
+  type RequestTrap,
+  type SentRequest,
+  SLICINGS,
+  type Slicing,
+} from '../../../plugin/capabilities/requests.ts'
+import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { World } from '../environment.ts'
 import type { EventFields } from '../protocol.ts'
 import { isReadRequest } from './reads.ts'
@@ -12,9 +21,11 @@ import { nameRequest } from './request-names.ts'
 
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
-/** In the order of `supervisor/network/network.c`. */
+/** In the order of `supervisor/network/changes.c`. */
 const ENDINGS = [undefined, 'close', 'silence']
 const NOTHING = Buffer.alloc(0)
+/** The waits for the further packets of a message. A sender that first expects an answer never sends them. */
+const GATHER_MS = [2, 8, 40]
 
 /** The first byte of a record of TLS. */
 const TLS = { handshake: 22, data: 23 }
@@ -37,6 +48,7 @@ const withoutSecrets = (words: string): string => words.slice(0, findSecretInWor
 export class SupervisedRequests implements Requests {
   private lastId = 0
   private readonly owned = new Map<string, number>()
+  private sliced: readonly { readonly from: number; readonly to: number }[] = []
   private readonly waiting = new Map<number, (hit: readonly [SentRequest, Buffer]) => void>()
 
   /** @param names the jails in the order of their indexes, including `clients` */
@@ -110,6 +122,38 @@ export class SupervisedRequests implements Requests {
       supervisor.send('change_packet', { id, forward, reply, ending: ENDINGS.indexOf(ending) })
     }
     return request
+  }
+
+  async cut(owner: string, { place, by, pauseMs }: Departure): Promise<CutMessage | undefined> {
+    const { supervisor, clock } = this.world
+    const id = this.owned.get(owner) ?? -1
+    const pause = Math.round(milliseconds(pauseMs))
+    const question = { id, place: MESSAGE_PLACES.indexOf(place), resets: by === 'reset', pause }
+    for (const ms of GATHER_MS) {
+      await sleep(clock, milliseconds(ms))
+      const mayWait = ms !== GATHER_MS.at(-1)
+      const { isEarly, kept, head, size } = await supervisor.ask('cut_message', { ...question, mayWait })
+      if (size > 0) return { kept, size, ...(head > 0 && { head }) }
+      if (!isEarly) break
+    }
+    return undefined
+  }
+
+  async slice(links: readonly Link[], slicing: Slicing): Promise<void> {
+    await this.stopSlicing()
+    this.sliced = links.map(({ from, to }) => ({ from: this.names.indexOf(from), to: this.names.indexOf(to) }))
+    for (const link of this.sliced)
+      this.world.supervisor.send('slice_link', { ...link, slicing: 1 + SLICINGS.indexOf(slicing) })
+  }
+
+  async stopSlicing(): Promise<void> {
+    for (const link of this.sliced) this.world.supervisor.send('slice_link', { ...link, slicing: 0 })
+  }
+
+  async listSliced(): Promise<readonly Link[]> {
+    const counts = await Promise.all(this.sliced.map((link) => this.world.supervisor.ask('count_sliced', link)))
+    const met = this.sliced.filter((_, nth) => counts[nth]!.count > 0)
+    return met.map(({ from, to }) => ({ from: this.names[from]!, to: this.names[to]! }))
   }
 
   async waitsInSilence(node: string): Promise<boolean> {

@@ -12,6 +12,7 @@ export const toPacket = ([way, bytes]: Part): Packet => ({
   connection: 1,
   isFromOpener: way === '>',
   loss: '',
+  slices: '',
   sentAt: 0,
   at: 1_500_000_000,
   ...(way === '>'

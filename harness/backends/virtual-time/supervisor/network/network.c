@@ -5,7 +5,7 @@
  * does, so a connection recovers some time after the partition has healed. A reset is sent only
  * once. If it is lost, the connection is half open until the other side sends something.
  */
-#include "network/network.h"
+#include "network/streams.h"
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 
@@ -25,43 +25,7 @@
 #define LATENCIES_PER_STALL 4
 #define MAX_RELEASE_TIME SECOND
 
-typedef struct Packet {
-  struct Packet *next;
-  enum { DATA, CLOSE, RESET } kind;
-  long sent_at, due;
-  long holder; /* as in `Fate` */
-  size_t size, sent;
-  char data[];
-} Packet;
-
-/* One direction of a connection. */
-typedef struct {
-  Side from;
-  Link *link;
-  Packet *first, *last;
-  size_t size;
-  long retry_timeout;
-  /* Since when the oldest packet has not got through, and since when the peer is cut off; or 0. */
-  long stuck_since, silent_since;
-  Patience patience; /* valid while one of the two is set */
-  bool has_news;     /* the socket may have data, a close or an error */
-  bool has_failed;   /* the socket has an error */
-  bool is_full;      /* the socket takes no more data */
-  bool was_closed;   /* CLOSE is queued */
-  bool was_reset;    /* RESET is queued */
-  bool has_finished; /* CLOSE has arrived */
-  bool is_forgotten; /* RESET was lost, so only the sender knows that the connection has ended */
-} Stream;
-
-typedef struct Connection {
-  struct Connection *next;
-  Stream streams[2]; /* from the client, and from the server */
-  Dialogue dialogue;
-  bool is_broken;
-  bool is_silenced; /* by a fault */
-} Connection;
-
-static Connection *connections;
+Connection *connections;
 static int events = -1;
 
 static void open_stream(Stream *stream, Side from, Side to) {
@@ -88,7 +52,7 @@ int find_server_port(const Node *client, int port) {
   return RELAY_PORT;
 }
 
-static void add_packet(Stream *stream, int kind, const char *data, size_t size) {
+void add_packet(Stream *stream, int kind, const char *data, size_t size) {
   Packet *packet = resize(NULL, sizeof *packet + size);
   *packet = (Packet){
       .kind = kind, .sent_at = now(), .due = now() + draw_latency(stream->link), .size = size};
@@ -108,12 +72,12 @@ static void remove_packet(Stream *stream) {
   free(packet);
 }
 
-/* Reports the stream's first packet, which has arrived or is lost for this reason. */
-static void report_packet(const Connection *connection, const Stream *stream, const char *loss) {
-  Packet *packet = stream->first;
+/* Reports a packet that has arrived, or is lost for this reason. */
+void report_packet(const Connection *connection, const Stream *stream, const Packet *packet,
+                   const char *loss) {
   bool is_from_opener = stream == connection->streams;
   /* A connection gets its number with its first data. */
-  if (packet->kind == CLOSE || !connection->dialogue.number) return;
+  if (packet->kind == CLOSE || packet->is_reported || !connection->dialogue.number) return;
   /* A fault has emptied it. In a capture, that would mean a reset. */
   if (packet->kind == DATA && packet->size == 0) return;
   if (packet->kind == RESET && packet->size > 0) loss = "dropped by a fault";
@@ -123,12 +87,13 @@ static void report_packet(const Connection *connection, const Stream *stream, co
                                   connection->streams[is_from_opener].from,
                                   packet->sent_at,
                                   loss,
-                                  {packet->data, packet->size}});
+                                  {(char *)packet->data, packet->size},
+                                  packet->slices});
 }
 
-static void drop_packets(const Connection *connection, Stream *stream, const char *reason) {
+void drop_packets(const Connection *connection, Stream *stream, const char *reason) {
   for (; stream->first; remove_packet(stream))
-    if (stream->first->size > 0) report_packet(connection, stream, reason);
+    if (stream->first->size > 0) report_packet(connection, stream, stream->first, reason);
 }
 
 static void add_data(Connection *connection, Stream *stream, const char *data, size_t size) {
@@ -137,8 +102,14 @@ static void add_data(Connection *connection, Stream *stream, const char *data, s
   Fate fate = note_packet(&connection->dialogue, is_from_opener, stream->from.node, to, data, size);
   count_message(stream->from.node, to);
   stream->was_reset = fate.is_lost;
+  const Packet *previous = stream->first ? stream->last : NULL;
   add_packet(stream, fate.is_lost ? RESET : DATA, data, size);
-  stream->last->holder = fate.holder;
+  Packet *packet = stream->last;
+  packet->holder = fate.holder;
+  packet->is_part = fate.is_part;
+  packet->slices = plan_slices(stream->link, (Bytes){packet->data, size});
+  if (previous && previous->slices.waits) packet->due = previous->due;
+  else if (packet->slices.waits) packet->due += JOIN_TIME;
 }
 
 static void collect_packets(Connection *connection, Stream *stream) {
@@ -182,15 +153,21 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
     shutdown(socket, SHUT_WR);
     stream->has_finished = true;
   } else {
-    ssize_t size = send(socket, packet->data + packet->sent, packet->size - packet->sent, 0);
+    size_t end = find_slice_end(&packet->slices, packet->sent, packet->size);
+    ssize_t size = send(socket, packet->data + packet->sent, end - packet->sent, 0);
     note_receipt(reverse->from.node);
     if (size > 0) packet->sent += size;
     if (size < 0 && errno != EAGAIN) reverse->has_failed = reverse->has_news = true;
-    else reverse->is_full = packet->sent < packet->size;
+    else reverse->is_full = packet->sent < end;
     if (reverse->is_full) return;
+    if (size > 0 && end < packet->size) {
+      /* The gaps count from when the packet was due, so a busy connection builds up no backlog. */
+      packet->due += SLICE_GAP;
+      return;
+    }
   }
   bool is_refused = packet->kind == DATA && packet->sent < packet->size;
-  report_packet(connection, stream, is_refused ? "the receiver has closed" : NULL);
+  report_packet(connection, stream, packet, is_refused ? "the receiver has closed" : NULL);
   remove_packet(stream);
 }
 
@@ -291,51 +268,6 @@ long move_packets(void) {
     } else link = &connection->next;
   }
   return next;
-}
-
-typedef enum { NO_ENDING, CLOSE_BOTH, SILENCE } Ending;
-
-static void close_stream(Stream *stream) {
-  add_packet(stream, CLOSE, "", 0);
-  stream->was_closed = true;
-}
-
-/* Replaces the data of a packet that is under way. With `is_last`, it drops those behind it. */
-static void replace_packet(Stream *stream, Packet **link, Bytes data, bool is_last) {
-  stream->size += data.size - (*link)->size;
-  Packet *packet = *link = resize(*link, sizeof *packet + data.size);
-  memcpy(packet->data, data.data, data.size);
-  packet->kind = DATA;
-  packet->size = data.size;
-  packet->holder = 0;
-  for (Packet *next; is_last && (next = packet->next); free(next)) {
-    packet->next = next->next;
-    stream->size -= next->size;
-  }
-  if (!packet->next) stream->last = packet;
-}
-
-SERVE(change_packet) {
-  FOR_EACH(Connection, connection, connections)
-    for (int i = 0; i < 2; i++) {
-      Stream *stream = &connection->streams[i], *reverse = &connection->streams[1 - i];
-      Packet **link = &stream->first;
-      while (*link && (*link)->holder != in.id) link = &(*link)->next;
-      if (!*link) continue;
-      if (in.ending == SILENCE) {
-        time_out(stream->from);
-        drop_packets(connection, stream, "dropped by a fault");
-        stream->was_reset = stream->is_forgotten = connection->is_silenced = true;
-        return;
-      }
-      if (in.reply.size > 0 && link == &stream->first)
-        report_packet(connection, stream, "answered by a fault");
-      replace_packet(stream, link, in.forward, in.ending == CLOSE_BOTH);
-      if (in.reply.size > 0) add_packet(reverse, DATA, in.reply.data, in.reply.size);
-      if (in.ending == NO_ENDING) return;
-      close_stream(stream);
-      close_stream(reverse);
-    }
 }
 
 ANSWER(count_silenced) {

@@ -55,6 +55,24 @@ int borrow_connected_socket(const Node *node, int port, Endpoint peer);
 void choose_listener(const Node *node, int port, int source_port);
 bool receive_with_control(Thread *thread);
 
+/* messages.c */
+/* How far one direction of a connection has got within a message. */
+typedef struct {
+  enum { IN_NO_LINES, IN_HEAD, IN_CHUNKS, IN_TRAILER } part;
+  long missing; /* the bytes of the body or of a chunk */
+  bool is_chunked;
+  char line[40]; /* the start of the current line, in lower case */
+  size_t line_size;
+  long large_at; /* when the last packet was sent, if it was large; or 0 */
+} Frame;
+/* A packet that follows another sooner than this may be a further part of its message. */
+#define MIN_PAUSE (2 * MILLISECOND)
+bool is_within_message(const Frame *frame);
+bool continues_message(Frame *frame, Bytes packet);
+typedef enum { FIRST_BYTE, HEAD, MIDDLE, LETTER, LAST_BYTE, PLACE_COUNT } MessagePlace;
+size_t measure_http_head(Bytes message);
+size_t find_cut(Bytes message, MessagePlace place);
+
 /* links.c */
 typedef enum { UNIFORM, NORMAL, PARETO } Distribution;
 typedef enum { LOSS, DUPLICATION, REORDERING } PacketFaultKind;
@@ -71,6 +89,7 @@ typedef struct {
   long dropped, held;        /* packets since it was last cut or held */
   long messages, unprompted; /* see `count_message` */
   PacketFault faults[3];
+  long slicing, sliced; /* a `Slicing`, and the packets that it has changed */
 } Link;
 Link *find_link(const Node *from, const Node *to);
 void note_receipt(const Node *node);
@@ -79,6 +98,16 @@ long draw_latency(Link *link);
 bool admit_packet(Link *link);
 int count_copies(Link *link);
 long measure_round_trip(const Node *from, const Node *to, long *answers);
+
+/* slices.c */
+#define SLICE_GAP (2 * MILLISECOND)
+#define JOIN_TIME (20 * MILLISECOND)
+typedef struct {
+  uint32_t cuts[PLACE_COUNT]; /* in no order; 0 is none */
+  bool waits;                 /* for the next packets, so that they arrive in one read */
+} Slices;
+Slices plan_slices(Link *link, Bytes packet);
+size_t find_slice_end(const Slices *slices, size_t start, size_t size);
 
 /* connect.c */
 Handler handle_connect, handle_getpeername;
@@ -105,6 +134,7 @@ typedef struct {
   long sent_at;
   const char *loss; /* why it is lost, or NULL */
   Bytes bytes;
+  Slices slices;
 } CapturedPacket;
 void capture_packet(CapturedPacket packet);
 
@@ -117,16 +147,20 @@ Words find_words(const char *bytes, size_t whole_size);
 
 /* traps.c */
 typedef enum { PASS_PACKET, LOSE_PACKET, HOLD_PACKET } TrapAction;
+#define MAX_KIND (2 * sizeof(Words))
 /* What has been said on a connection. */
 typedef struct {
   long number;
   long open;       /* the request that has no answer yet, or 0 */
   long last_reply; /* when the side that has accepted the connection last sent */
   Words previous[2];
+  char kind[MAX_KIND]; /* of the last request */
+  Frame frames[2];     /* from the opener, and to it */
 } Dialogue;
 typedef struct {
   bool is_lost;
-  long holder; /* the trap that keeps the packet back while it is set, or 0 */
+  long holder;  /* the trap that keeps the packet back while it is set, or 0 */
+  bool is_part; /* it continues the message of the packet before it */
 } Fate;
 bool is_trap_set(long id);
 Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, const Node *to,

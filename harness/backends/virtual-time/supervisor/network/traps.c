@@ -3,14 +3,12 @@
  *
  * All that the opener of a connection sends is a request, and the next packet from the other side
  * is its answer. If that side sends again after a pause, this is a request too, such as a
- * notification or a message of a stream.
+ * notification or a message of a stream. A message of several packets is one request, and its first
+ * packet names it (messages.c).
  */
 #include "network/network.h"
 
 #define MAX_TRAPS 16
-/* A packet that follows an answer sooner than this is a further part of it. */
-#define MIN_PAUSE (2 * MILLISECOND)
-#define MAX_KIND (2 * sizeof(Words))
 /* So many bytes of a request tell its protocol and its name, and whether it only reads. */
 #define RECORDED_SIZE 2000
 
@@ -82,17 +80,24 @@ static Fate note_answer(Dialogue *dialogue, Bytes packet) {
   return fate;
 }
 
+static bool begins_with(const char *text, const char *prefix) {
+  return !strncmp(text, prefix, strlen(prefix));
+}
+
+/* A later part of a message is no request. But a trap that only its words fit can act there. */
 static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, const char *kind,
-                         Bytes packet) {
-  Fate fate = {0};
-  requests++;
-  if (is_recording)
+                         Bytes packet, bool is_part) {
+  Fate fate = {.is_part = is_part};
+  requests += !is_part;
+  if (!is_part) strcpy(dialogue->kind, kind);
+  if (is_recording && !is_part)
     SEND(request, .number = requests, .connection = dialogue->number, .from = from - nodes,
          .to = to - nodes, .words = kind,
          .start = {packet.data, earlier(packet.size, RECORDED_SIZE)});
   for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++) {
     if (!trap->id || !trap->from[from - nodes] || !trap->to[to - nodes]) continue;
-    if (strncmp(kind, trap->prefix, strlen(trap->prefix)) || --trap->left != 0) continue;
+    if (is_part && begins_with(dialogue->kind, trap->prefix)) continue;
+    if (!begins_with(kind, trap->prefix) || --trap->left != 0) continue;
     trap->sender = from;
     trap->receiver = to;
     strcpy(trap->kind, kind);
@@ -109,19 +114,27 @@ Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, cons
                  const char *data, size_t size) {
   Bytes packet = {(char *)data, size};
   dialogue->number = dialogue->number ?: ++dialogue_count;
+  Frame *frame = &dialogue->frames[!is_from_opener];
+  /* The head of an answer may announce a body that never comes, as for HEAD. */
+  if (!is_from_opener && dialogue->open) *frame = (Frame){0};
+  bool is_part = continues_message(frame, packet);
   if (!is_from_opener) {
     bool follows_closely = dialogue->last_reply && now() - dialogue->last_reply < MIN_PAUSE;
     dialogue->last_reply = now();
+    bool asks_for_body = size > 12 && !memcmp(data, "HTTP/1.1 100", 12);
+    if (asks_for_body && is_within_message(dialogue->frames)) return (Fate){0};
     if (dialogue->open) return note_answer(dialogue, packet);
-    if (follows_closely) return (Fate){0};
+    /* The chunks of an answer may be the messages of a stream. */
+    if (follows_closely || (is_part && !frame->is_chunked)) return (Fate){.is_part = is_part};
   }
+  is_part &= is_from_opener && dialogue->open;
   /* A short request such as COMMIT means something only together with the one before it. */
   Words words = find_words(data, size), *previous = &dialogue->previous[is_from_opener];
   char kind[MAX_KIND];
   if (words.count > 1 || !previous->text[0]) strcpy(kind, words.text);
   else snprintf(kind, sizeof kind, "%s after %s", words.text, previous->text);
-  if (words.count > 0 || previous->count == 0) *previous = words;
-  Fate fate = note_request(dialogue, from, to, kind, packet);
-  if (is_from_opener) dialogue->open = requests;
+  if (!is_part && (words.count > 0 || previous->count == 0)) *previous = words;
+  Fate fate = note_request(dialogue, from, to, kind, packet, is_part);
+  if (is_from_opener && !is_part) dialogue->open = requests;
   return fate;
 }
