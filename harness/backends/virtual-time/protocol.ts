@@ -121,6 +121,7 @@ export const QUERIES = {
   change_address: [{ ...NODE, host: 'integer', clients: 'node' }, { host: 'integer' }],
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   list_place_tables: [NODE, { ids: 'bytes' }],
+  list_timers: [{}, { timers: 'bytes' }],
   read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
   read_clock: [NODE, { offset: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],

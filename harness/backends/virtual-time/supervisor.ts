@@ -94,6 +94,8 @@ export class Supervisor implements ClockedProcess {
   /** Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
   digest = ''
   readonly startDate: Date
+  /** The system calls of the run so far. */
+  systemCalls = 0
   private readonly timeline: Timeline
   private readonly trees = new Map<
     number,
@@ -107,6 +109,7 @@ export class Supervisor implements ClockedProcess {
   private time = 0
   /** No thread runs before this time, unless a command wakes it. */
   private nextWake = 0
+  private suspendedUntil = 0
   /** The batch that is under way. */
   private turn: Promise<unknown> | undefined
   private failure: Error | undefined
@@ -180,6 +183,15 @@ export class Supervisor implements ClockedProcess {
     return this.nextWake > this.time
   }
 
+  get nextWakeNs(): number {
+    return this.nextWake
+  }
+
+  /** No thread runs, no timer fires and no packet moves before this time. Commands and questions wait too. */
+  suspendUntil(ns: number): void {
+    this.suspendedUntil = ns
+  }
+
   /** Tells that many runs will part here. If they share a journal, this takes a snapshot. */
   markBranchPoint(): Promise<void> {
     return this.timeline.markBranchPoint()
@@ -250,6 +262,7 @@ export class Supervisor implements ClockedProcess {
   }
 
   runUntil(ns: number): Promise<void> | undefined {
+    if (this.suspendedUntil > 0 && ns <= this.suspendedUntil) return undefined
     if (this.questions.length > 0) return this.run(this.time)
     const hasWork = this.commands.length > 0 || this.nextWake < ns
     return ns > this.time && hasWork ? this.run(ns) : undefined
@@ -341,6 +354,7 @@ export class Supervisor implements ClockedProcess {
 
   private readonly handlers: Handlers = {
     done: ({ nextWake, digest, steps }, time) => {
+      this.systemCalls = steps
       this.onProgress?.(steps)
       this.time = time
       this.nextWake = nextWake

@@ -28,6 +28,8 @@ Handler handle_alarm, handle_itimer, handle_timer_create, handle_timer_delete, h
 void remove_timers(const Process *process, bool keeps_those_that_survive_exec);
 void renew_timers(long (*renew_eventfd)(long id));
 long fire_timers(void);
+void append_due_time(Bytes *list, const Process *process, long due);
+void append_timers(Bytes *list);
 
 /* counter.c */
 Handler handle_sigaction;

@@ -325,6 +325,17 @@ static void expire(Timer *timer) {
   else send_timer_signal(timer, count);
 }
 
+/* Adds the node of a process and a time to the list, unless that time never comes. */
+void append_due_time(Bytes *list, const Process *process, long due) {
+  long entry[] = {process->tree->node - nodes, due};
+  if (due != NEVER && !process->tree->is_paused) append(list, entry, sizeof entry);
+}
+
+void append_timers(Bytes *list) {
+  FOR_EACH(Timer, timer, timers)
+    if (is_real_time(timer->clock)) append_due_time(list, timer->process, timer->due);
+}
+
 /* Fires the timers that are due, and returns when the next one is. */
 long fire_timers(void) {
   /*

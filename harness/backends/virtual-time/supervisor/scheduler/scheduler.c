@@ -106,4 +106,12 @@ SERVE(run) {
 
 SERVE(advance) { advance_clock(in.time); }
 
+ANSWER(list_timers) {
+  static Bytes list;
+  list.size = 0;
+  append_timers(&list);
+  FOR_EACH(Thread, thread, threads) append_due_time(&list, thread->process, thread->deadline);
+  out->timers = list;
+}
+
 SERVE(reseed) { schedule_random = in.seed; }
