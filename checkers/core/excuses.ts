@@ -93,7 +93,13 @@ export const excuses = {
   // Faults and promises
   'idle-fault': {
     says: 'a planned fault had no effect',
-    needs: 'a hunt or --lenient-faults, and another fault of the run took effect',
+    needs:
+      'the system has met another episode, or its nodes exchange no messages; ' +
+      'a fault that was not even installed also needs a hunt or --lenient-faults',
+  },
+  'shown-unsynced-write': {
+    says: 'a read showed a write that was never acknowledged, and a power failure took it back',
+    needs: 'the engine answers init with shows_unsynced, and the history is valid without those reads',
   },
   'tolerated-anomaly': {
     says: 'transactions showed an anomaly that the test tolerates',

@@ -3,19 +3,20 @@ import type { Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { type Episode, formatEpisodeName, readEpisodes } from '../shared/fault-events.ts'
 import { pluralize } from '../shared/format.ts'
-import { readSkippedEpisodes, readUnnoticedEpisodes } from '../shared/idle-episodes.ts'
+import { areNodesSilent, readSkippedEpisodes, readUnnoticedEpisodes, tookEffect } from '../shared/idle-episodes.ts'
 
 export interface PlannedFaults {
   /** The number of episodes in the schedule. */
   readonly planned: number
   /** If true, it is enough that one episode took effect. Use this when overlapping faults may prevent each other. */
   readonly isLenient: boolean
-  /** If true, a fault counts as ineffective when the system could not have noticed any of its episodes. */
+  /** If true, the system must have met an episode of each fault. Otherwise one episode of any fault is enough. */
   readonly mustBeNoticed?: boolean
+  readonly nodes?: number
 }
 
 export const createFaultEffectChecker =
-  ({ planned: plannedEpisodes, isLenient, mustBeNoticed }: PlannedFaults): Checker =>
+  ({ planned: plannedEpisodes, isLenient, mustBeNoticed, nodes = 1 }: PlannedFaults): Checker =>
   (history) => {
     const all = readEpisodes(history)
     const commands = all.filter(({ effects }) => effects.isCommand)
@@ -23,8 +24,10 @@ export const createFaultEffectChecker =
     const planned = plannedEpisodes - commands.length
     const held = episodes.filter(tookEffect)
     const unfired = findUnnoticed(held, readUnnoticedEpisodes(history, 'unfired'))
-    const unnoticed = mustBeNoticed ? findUnnoticed(held, readUnnoticedEpisodes(history)) : unfired
-    const effective = held.length - unnoticed.length
+    const warnings = readUnnoticedEpisodes(history)
+    const effective = held.filter(({ episode }) => !warnings.has(episode)).length
+    const isStrict = mustBeNoticed || (effective === 0 && !areNodesSilent(history, nodes))
+    const unnoticed = isStrict ? findUnnoticed(held, warnings) : unfired
     const stats = { planned, effective }
     const untested = findUntestedCommand(commands)
     // A hunt counts a command only in the runs that have accepted it.
@@ -32,7 +35,7 @@ export const createFaultEffectChecker =
       return { valid: 'unknown', code: 'fault-without-effect', reason: untested, stats }
     if (effective >= planned) return { valid: true, stats }
     const count = `${effective} of ${pluralize(planned, 'planned fault')} took effect`
-    if (isLenient && effective > 0)
+    if (held.length - unnoticed.length >= (isLenient ? 1 : planned))
       return { valid: true, stats, excuses: [{ name: 'idle-fault', count: planned - effective }] }
     const code = unnoticed.length > unfired.length ? 'fault-unnoticed' : 'fault-without-effect'
     const reason = `${count}: ${unnoticed[0] ?? explainMissing(episodes, history)}`
@@ -54,9 +57,6 @@ const findUntestedCommand = (commands: readonly Episode[]): string | undefined =
   const refused = commands.find(({ fault }) => !accepted.has(fault))
   return refused && `${refused.fault} never succeeded: ${refused.evidence?.summary ?? 'the run ended first'}`
 }
-
-const tookEffect = ({ installedAt, evidence }: Episode): boolean =>
-  installedAt !== undefined && evidence?.held === true && evidence.changesNothing !== true
 
 /** Explains why the first ineffective or missing episode did not take effect. */
 const explainMissing = (episodes: readonly Episode[], history: History): string => {

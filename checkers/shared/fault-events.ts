@@ -128,6 +128,8 @@ export type FaultRecord =
       readonly episode: number
       readonly targets: readonly string[]
       readonly done: Json
+      /** How long the fault has waited for a leader before it began to act, in ms. */
+      readonly waitMs?: number
       /** The time it took to install the fault, and then to collect the evidence, in ms. */
       readonly installMs: number
       readonly observeMs: number
@@ -271,6 +273,8 @@ export type Observation =
       readonly node: string
       readonly ended?: { readonly hasSucceeded: boolean; readonly upMs: number }
     }
+  /** A storage engine has declared that a power failure may take back a write that it has only shown. */
+  | { readonly kind: 'shows-unsynced' }
   /** A Maelstrom program printed something that is not a valid message. */
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */
@@ -290,7 +294,7 @@ export type Observation =
        * traffic.
        */
       readonly unnoticedEpisode?: number
-      /** Set if that fault waited for something that never came, such as a call of `fsync`. */
+      /** Set if that fault waited for something that came never or too late, such as a call of `fsync`. */
       readonly hasNotFired?: true
     }
 
@@ -304,6 +308,7 @@ export interface Episode {
   readonly episode: number
   readonly fault: string
   readonly planned: Json
+  /** If the fault has waited for a leader, this is the end of that wait. */
   readonly requestedAt: number
   readonly installedAt: number | undefined
   readonly healedAt: number | undefined
@@ -353,6 +358,8 @@ export const readEpisodes = (history: History): readonly Episode[] => {
       draft.targets = Array.isArray(record.targets) ? record.targets : []
       draft.done = record.done
       draft.installMs = record.installMs
+      if (typeof record.waitMs === 'number')
+        draft.requestedAt = Math.min(event.time, draft.requestedAt + Math.round(record.waitMs * 1e6))
       draft.evidence = record.evidence
       if (event.type === 'ok') draft.installedAt = event.time
     }
@@ -362,7 +369,7 @@ export const readEpisodes = (history: History): readonly Episode[] => {
       if (event.type === 'ok') draft.healedAt = event.time
     }
   }
-  return [...byNumber.values()]
+  return [...byNumber.values()].sort((a, b) => a.requestedAt - b.requestedAt)
 }
 
 type Observations = readonly (Observation & { readonly time: number })[]

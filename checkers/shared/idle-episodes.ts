@@ -1,6 +1,6 @@
 /** Reads the fault episodes of a history that never began, or that the system could not notice. */
 import type { History } from '../core/history/history.ts'
-import { type Episode, type FaultRecord, findObservations, type Observation } from './fault-events.ts'
+import { type Episode, type FaultRecord, findObservations, type Observation, readEpisodes } from './fault-events.ts'
 
 /** An episode that was never injected, because its trigger did not occur. */
 export interface SkippedEpisode {
@@ -34,6 +34,23 @@ export const readUnnoticedEpisodes = (
         : [[unnoticedEpisode, message] as const],
     ),
   )
+
+/** Whether schism's probe has shown the fault in place, and it was able to change something. */
+export const tookEffect = ({ installedAt, evidence }: Episode): boolean =>
+  installedAt !== undefined && evidence?.held !== false && evidence?.changesNothing !== true
+
+/** The episodes that count: they took effect, and the system has met them. O(events). */
+export const readMetEpisodes = (history: History): readonly Episode[] => {
+  const unnoticed = readUnnoticedEpisodes(history)
+  return readEpisodes(history).filter((one) => tookEffect(one) && !unnoticed.has(one.episode))
+}
+
+/**
+ * Whether the backend has counted the messages between the nodes, and there was none. Such nodes have no place for a
+ * fault on their links, so none can miss.
+ */
+export const areNodesSilent = (history: History, nodes: number): boolean =>
+  nodes > 1 && findObservations(history, 'messages').at(-1)?.betweenServers === 0
 
 /** Whether the episode is an operator's command that the system has not accepted. */
 export const isRefusedCommand = ({ effects, evidence }: Episode): boolean =>

@@ -2,6 +2,7 @@ import { DatabaseSync } from '@dolthub/doltlite'
 import { serve } from '../../examples/storage/serve.mjs'
 
 await serve({
+  showsUnsynced: true,
   open(folder) {
     const db = new DatabaseSync(`${folder}/db`)
     db.exec('PRAGMA synchronous = FULL')

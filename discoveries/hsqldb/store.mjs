@@ -5,6 +5,7 @@ import { serve } from '../../examples/storage/serve.mjs'
 let commits = 0
 
 await serve({
+  showsUnsynced: true,
   async open(folder) {
     // The lock file of a killed process would delay each start by 10 s.
     const url = `jdbc:hsqldb:file:${folder}/db;hsqldb.write_delay=false;hsqldb.lock_file=false`

@@ -4,6 +4,7 @@ import { serve } from '../../examples/storage/serve.mjs'
 const run = async (db, query) => (await db.query(query)).getAll()
 
 await serve({
+  showsUnsynced: true,
   async open(folder) {
     // A checkpoint follows every 30 kB of log. The last argument, throwOnWalReplayFailure, accepts a torn log.
     const db = new Connection(

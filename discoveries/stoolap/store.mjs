@@ -4,6 +4,7 @@ import { serve } from '../../examples/storage/serve.mjs'
 const read = (db, key) => db.queryOneSync('SELECT v FROM t WHERE k = $1', [key])?.v
 
 await serve({
+  showsUnsynced: true,
   async open(folder) {
     const db = await stoolap.Database.open(`${folder}/db?sync_mode=full&checkpoint_interval=1`)
     db.execSync('CREATE TABLE IF NOT EXISTS t (k INTEGER PRIMARY KEY, v TEXT)')

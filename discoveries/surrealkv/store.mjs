@@ -5,6 +5,7 @@ import { serve } from '../../examples/storage/serve.mjs'
 const writes = new Map()
 
 await serve({
+  showsUnsynced: true,
   async open(folder) {
     const db = new Surreal({ engines: createNodeEngines() })
     await db.connect(`surrealkv://${folder}/db?sync=every`, { namespace: 'test', database: 'test' })

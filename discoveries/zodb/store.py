@@ -10,6 +10,8 @@ from serve import serve
 
 
 class Store:
+    shows_unsynced = True
+
     def __init__(self, folder):
         self.db = ZODB.DB(f"{folder}/Data.fs")
         self.root = self.db.open().root()

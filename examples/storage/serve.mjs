@@ -41,8 +41,10 @@ async function applyToKey({ type, key, value, from, to }, { read, write }) {
  * - `read(db, key)` returns the text of a key, which is a number; or undefined.
  * - `write(db, key, text)` stores it.
  * - `begin(db)`, `commit(db)` and `rollback(db)` are optional. Without them, use the workload lin-kv.
+ *
+ * Set `showsUnsynced` if a power failure may take back a write that a read has shown, but that was never acknowledged.
  */
-export async function serve({ open, read, write, begin, commit, rollback }) {
+export async function serve({ open, read, write, begin, commit, rollback, showsUnsynced }) {
   // All crash states share the work that is done before `open`.
   const { stdin, stdout } = process
   const lines = createInterface({ input: stdin })[Symbol.asyncIterator]()
@@ -65,9 +67,11 @@ export async function serve({ open, read, write, begin, commit, rollback }) {
     code: 10,
     text: 'the adapter has no commit: use --workload lin-kv',
   }
+  const greeting = showsUnsynced ? { shows_unsynced: true } : {}
   for await (const line of lines) {
     const { src, dest, body } = JSON.parse(line)
-    const answer = body.type === 'init' ? {} : body.txn && !commit ? refusal : await apply(body)
+    const answer =
+      body.type === 'init' ? greeting : body.txn && !commit ? refusal : await apply(body)
     const reply = { type: `${body.type}_ok`, ...answer, in_reply_to: body.msg_id }
     stdout.write(`${JSON.stringify({ src: dest, dest: src, body: reply })}\n`)
   }

@@ -72,11 +72,15 @@ def serve(open_store):
     - `begin()`, `commit()` and `rollback()` are optional. Without them, use the workload lin-kv.
 
     If one raises an error, the outcome of its operation counts as unknown.
+
+    Give it `shows_unsynced = True` if a power failure may take back a write that a read has shown, but that was never
+    acknowledged.
     """
     store = open_store(os.environ["SCHISM_DATA"])
+    greeting = {"shows_unsynced": True} if getattr(store, "shows_unsynced", False) else {}
     for line in sys.stdin:
         message = json.loads(line)
         body = message["body"]
-        answer = {} if body["type"] == "init" else apply(store, body)
+        answer = greeting if body["type"] == "init" else apply(store, body)
         reply = {"type": body["type"] + "_ok", **answer, "in_reply_to": body["msg_id"]}
         print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)

@@ -5,6 +5,9 @@ from serve import serve
 
 
 class Store:
+    # After a kill, SQLite may show a commit that it has not acknowledged, and lose it in a later power failure.
+    shows_unsynced = True
+
     def __init__(self, folder):
         # Power failures hit only this folder, so all data must be in it.
         self.db = sqlite3.connect(f"{folder}/db", isolation_level=None)

@@ -17,6 +17,8 @@ from serve import serve
 BUG = sys.argv[1]
 
 class Store:
+    shows_unsynced = BUG != 'shows-then-loses'
+
     def __init__(self, folder):
         if BUG == 'only-lock-inside': os.fsync(os.open(folder + '/lock', os.O_CREAT))
         folder = {'elsewhere': '.', 'only-lock-inside': '/tmp'}.get(BUG, folder)
@@ -48,6 +50,8 @@ import json, os
 from serve import serve
 
 class Store:
+    shows_unsynced = True
+
     def __init__(self, folder):
         os.chdir(folder)
         self.values, self.generation, self.writes = {}, 0, 0
@@ -117,6 +121,7 @@ test.each([
   ['never-syncs', /^1 .*lost or damaged data in a power failure/],
   ['rewrites-at-start', /^1 .*lost or damaged data in a power failure.*syscall:crash #2/],
   ['keeps-torn-end', /^1 .*lost or damaged data in a power failure.*lose-unsynced #2/],
+  ['shows-then-loses', /^1 .*"shows_unsynced": true.*syscall:crash #1.*lose-unsynced #2/],
   ['refuses-empty-log', /^1 .*after a power failure, all reads failed .*no header/],
   ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA.* the program wrote to log\b/],
   ['only-lock-inside', /^2 .*the data even survives the removal of \$SCHISM_DATA/],

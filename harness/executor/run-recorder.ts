@@ -91,6 +91,7 @@ export class RunRecorder {
       endS: this.toSeconds(event.time),
       outcome: event.type,
       ...omitUndefined({ uses: fieldsOf(event.value).$uses as RecordedOperation['uses'] }),
+      ...(fieldsOf(event.value).$hasIdempotencyKey === true && { hasIdempotencyKey: true }),
     })
     // A later input may repeat a secret of this result.
     if (choices) this.masker.mask(event.value)

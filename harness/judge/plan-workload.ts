@@ -21,6 +21,7 @@ import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { excuseRepeatedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
 import { withLateRecovery, withSettlingLimit } from '../../checkers/run/settling.ts'
+import { excuseShownWrites } from '../../checkers/run/shown-writes.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { backendTraits, testsHosts, testsProgram } from '../../results/contracts/backends.ts'
@@ -97,7 +98,8 @@ const addDurability = (run: RunRecord, plan: Plan): Checkers => {
     isMain: run.faults.includes('lose-unsynced'),
     mayRefuseTornFiles: run.acceptFailedRestart === true,
   }
-  return { ...plan.checkers, [name]: withDurabilityRule(plan.checkers[name]!, settings) }
+  const own = Object.fromEntries(Object.entries(plan.checkers).map(([one, check]) => [one, excuseShownWrites(check)]))
+  return { ...own, [name]: withDurabilityRule(own[name]!, settings) }
 }
 
 /** The workload's plan, which depends only on `run.json`. */
@@ -167,6 +169,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
       planned: schedule.episodes.length,
       isLenient: lenientFaults,
       mustBeNoticed: hasServers,
+      nodes: run.nodes,
     }),
     'run-logs': excuseRefusedSyscalls(excuseForcedDataLoss(createLogChecker({ mayRefuseTornFiles, stopsAfter }))),
     ...(run.assertions === 'on' && { 'run-assertions': excuseForcedDataLoss(assertionChecker) }),

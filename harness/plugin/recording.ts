@@ -87,6 +87,10 @@ export interface RecordedOperation extends PlannedCall {
   readonly outcome: 'ok' | 'fail' | 'info'
   /** For a step of a visit: the steps whose results it needs. */
   readonly uses?: readonly string[]
+  /** For a step of a visit: whether its write carries an idempotency key. */
+  readonly hasIdempotencyKey?: true
+  /** Set by the search on the twin of such a step that sends the same key again. */
+  readonly isRetry?: true
 }
 
 export interface Recording {

@@ -191,9 +191,9 @@ export const actionView = (history: History, operation: Operation, width: number
   const { invoke, completion, outcome } = operation
   if (READ.test(invoke.f) && hasNullResult(operation)) return operationView(history, operation, width)
   const result = outcome === 'ok' ? completion!.value : null
-  // The answer to a step of a visit also lists the steps that it has used.
-  const { $uses, ...answer } = fieldsOf(result)
-  const parts = [invoke.value, $uses ? answer : result].filter((part) => part != null)
+  // The answer to a step of a visit also has notes for the search.
+  const { $uses, $hasIdempotencyKey, ...answer } = fieldsOf(result)
+  const parts = [invoke.value, $uses || $hasIdempotencyKey ? answer : result].filter((part) => part != null)
   const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
   return { ...operationView(history, operation, width), value }
 }

@@ -12,6 +12,7 @@ import type { Random } from '../../plugin/random.ts'
 import type { OutsideHosts } from './outside.ts'
 import { createRouter, type Route } from './router.ts'
 import type { App, RequestHeaders } from './types.ts'
+import type { WriteRequest } from './visit/keys.ts'
 
 export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly target: Target
@@ -26,6 +27,8 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly isVisit?: boolean
   /** The URLs that a GET or a DELETE has found in this run. A later 404 for one of them says something. */
   readonly foundUrls?: Set<string>
+  /** May change a request that writes, before it is sent. */
+  readonly onWrite?: (request: WriteRequest) => void
   /** Called when the test asks for an address, which only a driver needs. */
   onAddress(): void
 }
@@ -203,6 +206,8 @@ export class AppCall {
     const headers = new Headers(init.headers)
     for (const [name, value] of Object.entries(this.context.headers))
       if (!headers.has(name)) headers.set(name, String(value))
+    const request = { url: parsed, headers, body: init.body }
+    if (!isSafe(method)) this.context.onWrite?.(request)
     const host = headers.get('host') ?? parsed.host
     const findRoute = (origin: URL): Route =>
       origin.origin === parsed.origin || origin.host === host
@@ -213,7 +218,7 @@ export class AppCall {
           }
     const dispatcher = createRouter(findRoute, this.context.findJar?.(user))
     const redirect = this.context.isVisit && !isSafe(method) ? 'manual' : 'follow'
-    const response = await fetch(parsed, { redirect, ...init, headers, signal, dispatcher })
+    const response = await fetch(parsed, { redirect, ...init, body: request.body ?? null, headers, signal, dispatcher })
     this.methods.set(response, method)
     if (setsStatus) this.status = response.status
     const { foundUrls } = this.context

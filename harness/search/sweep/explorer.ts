@@ -33,7 +33,8 @@ import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } fr
 import { Packer } from './packs.ts'
 import type { FaultCase, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, isLastCallUnsent, toEpisode, toSchedule, toScript } from './script.ts'
-import { endAtFault, writeAfterRecovery } from './stores.ts'
+import { endAtFault, readAfterKill, writeAfterRecovery } from './stores.ts'
+import { withTwins } from './twins.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 export const WATCH_S = { usual: 3, longest: 12 }
@@ -162,7 +163,8 @@ export class Explorer {
     const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!triesCrashStates) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    for (const set of sets ?? listCallSets?.(this.calls) ?? this.sample.chooseSets()) this.addSet(set)
+    for (const set of sets ?? listCallSets?.(this.calls).flatMap(withTwins) ?? this.sample.chooseSets())
+      this.addSet(set)
     if (sets || !listCallSets) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
   }
@@ -271,8 +273,10 @@ export class Explorer {
     const isCrashState = this.policy.triesCrashStates && !this.options.sets && isBasic
     const faulted = { goal: point, script: isCrashState ? endAtFault(script) : script, rank: point.rank, isBasic }
     this.addCase(faulted, place, (seen) => this.followUp(script, seen, place))
-    if (isCrashState && probe.level === 1 && this.options.faults.includes(faultNames.powerFailure))
-      this.addCase(writeAfterRecovery(faulted, this.reserve, this.options.sample.operationTimeoutMs), place)
+    if (!isCrashState || probe.level !== 1 || !this.options.faults.includes(faultNames.powerFailure)) return
+    const { operationTimeoutMs: timeoutMs } = this.options.sample
+    this.addCase(writeAfterRecovery(faulted, this.reserve, timeoutMs), place)
+    for (const read of readAfterKill(faulted, timeoutMs)) this.addCase(read, place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */

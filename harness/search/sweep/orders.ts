@@ -74,7 +74,7 @@ export const listRivalCallRaces = (
     (isRelated ? [false, true] : [false]).map((isLong) => {
       const holdS = isLong ? HOLD_S.long : slackS + HOLD_S.brief + 2 * (rival.endS - rival.at)
       const startS = roundToTenthMs(actsAt + (isLong ? holdS - RIVAL_S.late : slackS + RIVAL_S.early))
-      const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
+      const second = rival.isRetry || isRepeat(set.call, rival) ? 'the same call' : rival.f
       const place = [first, second, point.fault, point.place, isLong].join('\n')
       const calls = [...script.calls, toPlannedCall(rival, startS)]
       const after = script.after.filter((one) => one !== rival || sample.isRead(rival) || isRepeat(set.call, rival))

@@ -1,4 +1,4 @@
-/** The two runs that each crash state of a storage engine gets. */
+/** The runs that each crash state of a storage engine gets. */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type PlannedCall, toPlannedCall } from '../../../results/contracts/schedule.ts'
@@ -7,6 +7,8 @@ import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type FaultCase, findEndOfFaults, GAP_S, type Script } from './script.ts'
 
 const WRITES_AFTER_KILL = 2
+/** An engine may sync several writes together, so this many of the last ones are read back. */
+const READS_AFTER_KILL = 4
 
 /** A store's final reads must follow the power failure before any write does, which could hide a loss. */
 export const endAtFault = (script: Script): Script => ({
@@ -16,8 +18,8 @@ export const endAtFault = (script: Script): Script => ({
 })
 
 /**
- * The first writes among some calls, without anything that reads. After a kill, even SQLite may show a write that it
- * has never acknowledged, and lose that later. More writes could replace the lost values, or sync them after all.
+ * The first writes among some calls, without anything that reads, because a read may sync what the kill has left. More
+ * writes could replace the lost values, or sync them after all.
  */
 const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] =>
   calls
@@ -29,6 +31,26 @@ const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] 
     })
     .slice(0, WRITES_AFTER_KILL)
 
+/** Reads of the keys that the last of these calls have written. */
+const listReadsOfLastWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
+  const reads = calls.flatMap((call): PlannedCall[] => {
+    if (call.f !== 'txn') return ['write', 'cas'].includes(call.f) ? [{ ...call, f: 'read', value: null }] : []
+    const value = (call.value as readonly Json[][]).flatMap(([kind, key]) => (kind === 'r' ? [] : [['r', key!, null]]))
+    return value.length > 0 ? [{ ...call, value }] : []
+  })
+  return reads.slice(-READS_AFTER_KILL)
+}
+
+/** Adds calls after the recovery, and then cuts the power. */
+const thenCutPower = (script: Script, later: readonly PlannedCall[], timeoutMs: number): Script => {
+  // The clients whose calls were cut off must be free again.
+  const startS = findEndOfFaults(script) + timeoutMs / 1000
+  const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
+  const calls = [...script.calls, ...later.map((call, nth) => toPlannedCall(call, findTime(nth)))]
+  const failure = { at: findTime(later.length), for: 0.1, ...builtIn.powerFailure() }
+  return { ...script, calls, episodes: [...script.episodes, failure] }
+}
+
 /**
  * Writes after the recovery, and cuts the power again. A log that keeps its torn end puts these writes behind it, where
  * the next recovery does not look.
@@ -36,15 +58,22 @@ const listBlindWrites = (calls: readonly PlannedCall[]): readonly PlannedCall[] 
 export const writeAfterRecovery = ({ goal, script }: FaultCase, reserve: readonly PlannedCall[], timeoutMs: number) => {
   const writes = listBlindWrites(reserve)
   const kill = writes.length > 0 && toKill(script.episodes.at(-1)!)
-  const later = kill ? writes : reserve
-  // The clients whose calls were cut off must be free again.
-  const startS = findEndOfFaults(script) + timeoutMs / 1000
-  const findTime = (nth: number): number => roundToTenthMs(startS + nth * GAP_S)
-  const calls = [...script.calls, ...later.map((call, nth) => toPlannedCall(call, findTime(nth)))]
-  const failure = { at: findTime(later.length), for: 0.1, ...builtIn.powerFailure() }
+  const episodes = kill ? script.episodes.with(-1, kill) : script.episodes
   return {
     goal: { ...goal, unit: 'recovered state', way: 'with more writes and another power failure' },
-    script: { ...script, calls, episodes: [...(kill ? script.episodes.with(-1, kill) : script.episodes), failure] },
+    script: thenCutPower({ ...script, episodes }, kill ? writes : reserve, timeoutMs),
     rank: goal.place.endsWith('torn') ? -4 : 0,
   }
+}
+
+/**
+ * Reads between a kill and a power failure. A recovery that does not sync its log shows a write that can still be lost.
+ * Returns nothing for a crash state that no kill leaves.
+ */
+export const readAfterKill = ({ goal, script }: FaultCase, timeoutMs: number): readonly FaultCase[] => {
+  const kill = toKill(script.episodes.at(-1)!)
+  const reads = listReadsOfLastWrites(script.calls)
+  if (kill === undefined || reads.length === 0) return []
+  const read = thenCutPower({ ...script, episodes: script.episodes.with(-1, kill) }, reads, timeoutMs)
+  return [{ goal: { ...goal, unit: 'recovered state', way: 'with reads and a power failure' }, script: read, rank: 0 }]
 }

@@ -13,6 +13,7 @@ export interface Answer {
   readonly body?: unknown
   /** The earlier steps whose results it has used. */
   readonly $uses?: readonly string[]
+  readonly $hasIdempotencyKey?: true
 }
 
 /** The status of a step or a read that needs the result of a step which has none. */
@@ -28,6 +29,8 @@ export type StepInput = {
   readonly without?: readonly string[]
   /** Set if nobody gets its result. */
   readonly isUnheard?: true
+  /** Replaces its idempotency key: by that of the step's other calls, or by one that they do not have. */
+  readonly key?: 'same' | 'new'
 } | null
 
 export interface SerialCall {
@@ -69,7 +72,7 @@ export const readAnswer = ({ outcome, completion }: Operation): View['answers'][
   const { error = '', value } = completion ?? {}
   // A success whose body has broken off is no answer.
   if (outcome === 'info' || error !== '') return { isOk: false, status: readStepStatus(error) || NO_ANSWER }
-  const { $uses: _, ...answer }: Answer = fieldsOf(value)
+  const { $uses: _, $hasIdempotencyKey, ...answer }: Answer = fieldsOf(value)
   return { isOk: outcome === 'ok', ...answer }
 }
 
@@ -135,6 +138,7 @@ export const toSerialCalls = (order: readonly Operation[], steps: readonly strin
     const late = earlier.filter((one) => !endsBefore(one, call) && steps.indexOf(one.invoke.f) < steps.indexOf(f))
     const isUnheard = !heard.includes(call) && earlier.every(({ invoke }) => invoke.f !== f)
     const value = { ...(late[0] && { without: late.map(({ invoke }) => invoke.f) }), ...(isUnheard && { isUnheard }) }
-    return { f, node, value: late[0] || isUnheard ? value : null }
+    const { key } = (call.invoke.value as StepInput) ?? {}
+    return { f, node, value: late[0] || isUnheard || key ? { ...value, ...(key && { key }) } : null }
   })
 }

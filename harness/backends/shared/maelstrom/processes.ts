@@ -3,6 +3,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { type Mistake, withMistake } from '../../../../checkers/core/mistakes.ts'
+import { SHOWS_UNSYNCED } from '../../../../checkers/run/shown-writes.ts'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
 import { locateLog } from '../../../../results/store.ts'
@@ -247,6 +248,8 @@ class ProcessCluster {
     for (const body of [init, ...this.program.setUp]) {
       const answer = await conversation.request(body, AbortSignal.any([signal]), withinMs).catch(() => undefined)
       if (node.pid !== pid || signal.aborted) return
+      // Only a restart can show such a write, so the first start need not be recorded.
+      if (answer?.[SHOWS_UNSYNCED] === true) this.observe?.({ kind: 'shows-unsynced' })
       if (answer?.type === `${body.type}_ok`) continue
       const late = `did not answer ${body.type} within ${withinMs / 1000} s`
       if (answer !== undefined) node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)

@@ -14,6 +14,7 @@ import { type AppCall, type CallContext, isRefusal } from '../app.ts'
 import { isAssertionError } from '../checks.ts'
 import { perform, requireJson } from '../perform.ts'
 import type { Step, TestDefinition } from '../types.ts'
+import { replaceKeys, StepKeys, type WriteRequest } from './keys.ts'
 
 /** A pool may need a few requests to find its broken connections. */
 const READ_ATTEMPTS = 4
@@ -31,6 +32,7 @@ class MissingResult extends Error {}
 export class VisitSteps {
   private readonly names: readonly string[]
   private readonly successes = new Map<string, Success>()
+  private readonly keys = new StepKeys()
 
   /** @param cookies those that `setup` has got */
   constructor(
@@ -44,7 +46,11 @@ export class VisitSteps {
   /** @throws Refused with an `Answer`; any other error stands for an unknown outcome */
   async callStep(name: string, input: StepInput, context: CallContext): Promise<Answer> {
     const earlier = this.names.slice(0, this.names.indexOf(name))
-    const made = await this.attempt(`visit.${name}`, this.test.visit![name]!, context, earlier, input?.without)
+    let keys = 0
+    const onWrite = (request: WriteRequest): void =>
+      replaceKeys(request, (written) => this.keys.choose(`${name} ${keys++}`, input?.key, written))
+    const step = this.test.visit![name]!
+    const made = await this.attempt(`visit.${name}`, step, { ...context, onWrite }, earlier, input?.without)
     const { call, result, error, cookies, $uses } = made
     if (call.httpWrites > 1)
       throw new BrokenClient(`visit.${name}: found ${call.httpWrites} requests that write; expected a step for each`)
@@ -57,7 +63,8 @@ export class VisitSteps {
     if (error !== undefined || status! >= 400)
       throw status ? new Error(formatStepError(status, messageOf(error ?? ''))) : error
     if (!input?.isUnheard && !this.successes.has(name)) this.successes.set(name, { result, cookies })
-    return { ...(status && { status }), body: result, ...($uses[0] && { $uses }) }
+    const notes = { ...($uses[0] && { $uses }), ...(keys > 0 && ({ $hasIdempotencyKey: true } as const)) }
+    return { ...(status && { status }), body: result, ...notes }
   }
 
   async readAll(context: CallContext): Promise<Record<string, Answer>> {

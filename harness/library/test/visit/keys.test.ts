@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { replaceKeys, StepKeys } from './keys.ts'
+
+test('a key is found in a header, in the query and in the body, and nothing else changes', () => {
+  const request = {
+    url: new URL('http://api/orders?a=b&idempotency_key=k'),
+    headers: new Headers({ 'Idempotency-Key': 'k', 'api-key': 'k' }),
+    body: '{"key":"k","idempotencyKey":"k"}',
+  }
+  replaceKeys(request, (key) => `${key}2`)
+  expect([request.url.search, [...request.headers.values()], request.body]).toEqual([
+    '?a=b&idempotency_key=k2',
+    ['k', 'k2'],
+    '{"key":"k","idempotencyKey":"k2"}',
+  ])
+})
+
+test.each([
+  ['3f1c7a52-9b0e-4d68-8a41-6e2d5c90b7f3', '3f1c7a52-9b0e-4d68-8a41-6e2d5c01c8a4'],
+  ['"Z-9"', '"G-0"'],
+  ['a%2Fb', 'b%2Fc'],
+])('the new key for %s has the same form', (written, other) => {
+  expect(new StepKeys().choose('order', 'new', written)).toBe(other)
+})
+
+test.each([
+  [undefined, 'same', 'a'],
+  ['same', undefined, 'a'],
+  [undefined, undefined, 'b'],
+] as const)('after a call that asks for the %s key, one that asks for the %s key sends %s', (first, second, sent) => {
+  const keys = new StepKeys()
+  expect([keys.choose('order', first, 'a'), keys.choose('order', second, 'b')]).toEqual(['a', sent])
+})
