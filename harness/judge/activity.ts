@@ -9,9 +9,8 @@ import {
   type Json,
   readEpisodes,
 } from '../../checkers/shared/fault-events.ts'
-import { isRefusedCommand, readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { areNodesSilent, readUnnoticedEpisodes, tookEffect } from '../../checkers/shared/idle-episodes.ts'
 import type { ExpectedAssertion } from '../../results/contracts/assertions.ts'
-import { backendTraits } from '../../results/contracts/backends.ts'
 import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../results/defined.ts'
@@ -30,7 +29,7 @@ export interface EpisodeTimes {
 
 export interface Activity {
   readonly operations: number
-  /** Fault → number of episodes that took effect. */
+  /** Fault → number of episodes that the system has met. */
   readonly faults: Readonly<Record<string, number>>
   /** The indexes of those episodes in the schedule. */
   readonly effectiveEpisodes?: readonly number[]
@@ -69,17 +68,16 @@ export const measureActivity = (
   history: History,
   situations: readonly string[],
 ): Activity => {
-  const installed = readEpisodes(history).filter((one) => one.installedAt !== undefined && !isRefusedCommand(one))
-  // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
-  const unnoticed = readUnnoticedEpisodes(history, backendTraits[run.backend].hasSlowFaults ? 'all' : 'unfired')
-  const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
+  // No later run could do better with the links of nodes that never talk.
+  const unnoticed = readUnnoticedEpisodes(history, areNodesSilent(history, run.nodes) ? 'unfired' : 'all')
+  const noticed = readEpisodes(history).filter((one) => tookEffect(one) && !unnoticed.has(one.episode))
   const { leaders, leaderChanges, isLeaderInferred } = readRunEvents(history)
   const [outside] = findObservations(history, 'outside-files')
   return {
     operations: [...history.operations()].length,
     faults: Object.fromEntries(tally(noticed.map(({ fault }) => fault))),
     effectiveEpisodes: noticed.map(({ episode }) => episode),
-    together: Object.fromEntries(tally(listOverlaps(installed))),
+    together: Object.fromEntries(tally(listOverlaps(noticed))),
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
     ...(isLeaderInferred && { isLeaderInferred }),
     situations,
@@ -109,9 +107,11 @@ const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
   const begun = findPhaseStart(history, 'main') ?? 0
   const starts = new Map<number, number>()
   return [...history.nemesis()].flatMap(({ time, value }) => {
-    const { phase, episode } = (value ?? {}) as FaultRecord
+    const record = (value ?? {}) as FaultRecord
+    const { phase, episode } = record
     const at = (time - begun) / 1e9
     if (phase === 'inject') starts.set(episode, at)
+    if (record.phase === 'injected' && record.waitMs) starts.set(episode, starts.get(episode)! + record.waitMs / 1000)
     const from = starts.get(episode)
     return phase === 'heal' && from !== undefined ? [{ episode, from, to: at }] : []
   })

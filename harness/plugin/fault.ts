@@ -126,8 +126,7 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   observe(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
   /**
    * Returns a warning if the system cannot have noticed this episode, for example because the cut links carried no
-   * traffic. Called just before the heal. In containers, a fault whose episodes all get a warning counts as having had
-   * no effect.
+   * traffic. Called just before the heal. Such an episode does not count, and a hunt tries it again.
    */
   remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
   /**

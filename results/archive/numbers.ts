@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
-import { isRefusedCommand, readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
+import { readMetEpisodes, readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import { roundToThousandths } from '../../checkers/shared/quantiles.ts'
 import { omitUndefined } from '../defined.ts'
 import { measureHistory } from '../report/measure.ts'
@@ -66,13 +66,14 @@ export const computeRunStats = (history: History): RunStats => {
 
 const faultsOf = (history: History): RunStats['faults'] => {
   const begun = readEpisodes(history)
+  const met = readMetEpisodes(history)
   const planned = tally([...begun, ...readSkippedEpisodes(history)].map(({ fault }) => fault))
   return [...planned].map(([name, times]) => {
     const own = begun.filter(({ fault }) => fault === name)
     return {
       fault: name,
       planned: times,
-      held: own.filter((one) => one.installedAt !== undefined && !isRefusedCommand(one)).length,
+      held: met.filter(({ fault }) => fault === name).length,
       healed: own.filter(({ healedAt }) => healedAt !== undefined).length,
     }
   })

@@ -101,13 +101,20 @@ const upgradeVerdict = ({ reasons, ...rest }: Fields): Fields => {
   return { ...verdict, rules: rules.map((rule) => (mayBeCut(rule) ? { ...rule, isLowerBound: true } : rule)) }
 }
 
+/** Up to version 2, the length of an episode counted from its request. The run must keep its times. */
+const keepEpisodeTimes = (spec: Fields): Fields => {
+  const { schedule } = spec
+  const hasEpisodes = isRecord(schedule) && Array.isArray(schedule.episodes) && schedule.episodes.length > 0
+  return hasEpisodes ? { ...spec, schedule: { ...schedule, lengthsFrom: 'request' } } : spec
+}
+
 const onlyAddsFields = (fields: Fields): Fields => fields
 
 /** For each format, the step from version 1 to version 2, then that from 2 to 3, and so on. */
 const steps: Partial<Record<Format, readonly ((fields: Fields) => Fields)[]>> = {
-  run: [upgradeSpec, onlyAddsFields],
+  run: [upgradeSpec, keepEpisodeTimes],
   verdict: [upgradeVerdict, onlyAddsFields],
-  finding: [upgradeFinding, onlyAddsFields],
+  finding: [upgradeFinding, keepEpisodeTimes],
   ci: [upgradeCi, onlyAddsFields],
   huntPage: [onlyAddsFields, onlyAddsFields],
 }

@@ -91,7 +91,7 @@ export const plannedEpisode = z
     name: z.string().min(1).exactOptional(),
     at: z.number().nonnegative().exactOptional(),
     when: trigger.exactOptional(),
-    /** The duration in seconds; with `until`, the maximum duration. */
+    /** The duration in seconds from the installation; with `until`, the maximum duration. */
     for: z.number().positive(),
     /** A trigger that ends the episode early. It counts only events after the fault was injected. */
     until: trigger.exactOptional(),
@@ -192,6 +192,10 @@ export const schedule = z.strictObject({
   maxSystemCalls: count.exactOptional(),
   /** On virtual time, final reads wait ten more minutes if an effect is missing, unless this says otherwise. */
   extraWait: z.enum(['never', 'always']).exactOptional(),
+  /**
+   * Each `for` includes the time that its fault needs to be installed. A plan that repeats the times of a run has this.
+   */
+  lengthsFrom: z.literal('request').exactOptional(),
   episodes: z.array(plannedEpisode),
   /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),
@@ -274,6 +278,10 @@ export const fitAimedEpisodes = (episodes: readonly PlannedEpisode[]): PlannedEp
     return start < at + length ? { ...episode, at: start, for: at + length - start } : []
   })
 
+/** What a schedule needs if it takes its times from these episodes, whose lengths include their installation. */
+export const keepLengths = (executed: readonly ExecutedEpisode[]): Pick<Schedule, 'lengthsFrom'> =>
+  executed.some((one) => 'installMs' in one && one.installMs > 0) ? { lengthsFrom: 'request' } : {}
+
 /**
  * A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted.
  * Aimed episodes stay as they were planned, because a rounded time would miss the event.
@@ -281,6 +289,7 @@ export const fitAimedEpisodes = (episodes: readonly PlannedEpisode[]): PlannedEp
 export const toReplaySchedule = ({ system, timeLimitS, load, executed }: ExecutedSchedule): Schedule => ({
   system,
   ...(load && { load }),
+  ...keepLengths(executed),
   episodes: fitAimedEpisodes(
     executed.flatMap((episode) => {
       if ('skipped' in episode || !episode.evidence.held) return []

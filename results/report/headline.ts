@@ -194,10 +194,11 @@ const findTitle = ({ run, verdict: { anomalies } }: ReportInput): string | undef
 
 const describeValid = (findings: ReportInput): string => {
   const { run, measures, cluster, verdict, faultCounts } = findings
-  const installed = faultCounts?.installed ?? 0
+  const { effective } = verdict.checkers['run-faults']?.stats ?? {}
+  const met = typeof effective === 'number' ? effective : (faultCounts?.installed ?? 0)
   const changes = cluster?.leaderChanges ?? 0
   const through = [
-    ...(installed === 0 ? [] : [pluralize(installed, 'fault')]),
+    ...(met === 0 ? [] : [pluralize(met, 'fault')]),
     ...(changes === 0 ? [] : [pluralize(changes, 'leader change')]),
   ]
   const passed = passedCheckers(verdict)

@@ -21,8 +21,8 @@ describe('timed episodes', () => {
       '5 heal kill#1',
       '5 healed kill#1',
       '7 injected slow#0',
-      '9 heal slow#0',
-      '9 healed slow#0',
+      '15 heal slow#0',
+      '15 healed slow#0',
     ])
   })
 
@@ -47,9 +47,9 @@ describe('timed episodes', () => {
       '1 inject slow#0',
       '2 inject cut#2',
       '3 healed cut#2',
-      '7 healed slow#0',
-      '7 inject kill#1',
-      '9 healed kill#1',
+      '9 healed slow#0',
+      '9 inject kill#1',
+      '11 healed kill#1',
     ])
   })
 

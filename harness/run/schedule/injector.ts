@@ -13,6 +13,7 @@ import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../
 import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf } from '../../base/errors.ts'
 import { containsPlaceholder, EVENT_PEER } from './aim.ts'
+import { explainShortEpisode, findDueEnd } from './lengths.ts'
 import { isCommand } from './overlap.ts'
 import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
 import { groupReplacements } from './replacements.ts'
@@ -23,7 +24,7 @@ export interface InjectorOptions extends EpisodeRunnerOptions {
   readonly triggers: Triggers
   /** Whether a fault without effect is only a warning instead of ending the run. */
   readonly lenientFaults: boolean
-  /** Whether the run is nondeterministic, so that an extra query to the cluster cannot break its replay. */
+  /** Whether the run is nondeterministic, so that its history need not repeat exactly. */
   readonly isInexact?: boolean
   /** For a system with `needsOperator`: the time that it gets between two faults to become ready, ms. */
   readonly repairMs?: number | undefined
@@ -126,7 +127,7 @@ export class Injector {
     const { schedule, lenientFaults, recorder } = this.options
     if (lenientFaults || signal.aborted) return undefined
     const late = [...schedule.episodes.keys()].filter(
-      (number) => this.performer.isStandingBy(number) || (!this.performer.hasBegun(number) && this.willBegin(number)),
+      (number) => this.performer.isWaiting(number) || (!this.performer.hasBegun(number) && this.willBegin(number)),
     )
     if (late.length === 0) return undefined
     if (schedule.calls === undefined) {
@@ -192,11 +193,10 @@ export class Injector {
         break
       }
       this.idleClients(active)
-      await this.waitForEnd(active, signal)
-      // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt
-      // needs exact timing.
-      const { lenientFaults, isInexact, schedule } = this.options
-      if ((isInexact || !lenientFaults) && schedule.calls === undefined) await performer.recordRemark(active)
+      const shortfall = await this.waitForEnd(active, signal)
+      if (shortfall !== undefined) performer.recordUnnoticed(number, shortfall, true)
+      // The systematic search reads from its recording whether the fault of a script has hit its place.
+      else if (this.options.schedule.calls === undefined) await performer.recordRemark(active)
     }
     if (active && this.options.faults.get(this.episode(active.number).fault)!.harm === 'tears-data')
       this.onTornData?.(this.ends[active.number]!.promise)
@@ -328,10 +328,11 @@ export class Injector {
     this.options.recorder.recordObservation({ kind: 'warning', message })
   }
 
-  /** Waits until an active episode ends or a quiet window starts. */
-  private async waitForEnd({ number, startedAt }: ActiveEpisode, signal: AbortSignal): Promise<void> {
-    const { clock, triggers, cluster } = this.options
-    const { at = 0, for: length, when, until, aim, lasts = length } = this.episode(number)
+  /** Waits until an active episode ends or a quiet window starts. @returns why it was too short to count, if so */
+  private async waitForEnd(active: ActiveEpisode, signal: AbortSignal): Promise<string | undefined> {
+    const { clock, triggers, cluster, schedule, faults } = this.options
+    const { number, requestedAt } = active
+    const { at = 0, for: length, when, until, aim, lasts = length, fault } = this.episode(number)
     const latest = aim === undefined ? Number.POSITIVE_INFINITY : this.start + seconds(at + length)
     const over = new AbortController()
     const either = AbortSignal.any([signal, over.signal])
@@ -341,15 +342,16 @@ export class Injector {
       over.abort()
     }
     const ending = until === undefined ? undefined : early(until)
-    const due = Math.min(startedAt + seconds(lasts), latest, this.nextQuiet(startedAt))
-    await this.sleepUntil(due, either)
+    const due = findDueEnd(schedule, number, faults.get(fault)!, active)
+    await this.sleepUntil(Math.min(due, latest, this.nextQuiet(requestedAt)), either)
+    const isWhole = over.signal.aborted || isCommand(faults.get(fault)!)
     over.abort()
     await ending
     if (when ?? until) this.onTriggered?.(clock.now())
     const why = until && triggers.explainUnseenType(until)
-    if (why === undefined) return
-    const message = `${this.performer.formatName(number)} did not end early: ${why}`
-    this.options.recorder.recordObservation({ kind: 'warning', message })
+    const message = why && `${this.performer.formatName(number)} did not end early: ${why}`
+    if (message) this.options.recorder.recordObservation({ kind: 'warning', message })
+    return isWhole ? undefined : explainShortEpisode(active, lasts, clock.now())
   }
 
   /** Waits until no other episode of the fault is active. @returns a function that lets the next one start */

@@ -3,7 +3,6 @@
  * schedule.
  */
 
-import { isRecord } from '../../../checkers/core/js-values.ts'
 import { type Mistake, pickMistake, withMistake } from '../../../checkers/core/mistakes.ts'
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
 import type { ExecutedEpisode, FiredTrigger, PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
@@ -18,7 +17,9 @@ import { containsPlaceholder, fillEventNodes, fillLastTargets, LAST_TARGETS } fr
 import { Company } from './company.ts'
 import { DEADLINES_MS, revoke, StepTimeout, withFaultDeadline } from './deadlines.ts'
 import { findRecordedEffects } from './effects.ts'
+import { type InjectionTimes, watchLeaderWait } from './lengths.ts'
 import { isCommand } from './overlap.ts'
+import { resolvePlan } from './resolved-plan.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
 
@@ -39,22 +40,19 @@ export interface EpisodeRunnerOptions {
 }
 
 /** An active episode, possibly only partly installed. */
-export interface ActiveEpisode {
+export interface ActiveEpisode extends InjectionTimes {
   readonly number: number
-  /** When the injection started; ns on the clock. */
-  readonly startedAt: number
   /** Absent if the injection failed, for example because no target was found. */
   readonly injection?: Injection
   /** The event that an aimed fault has hit. */
   readonly event?: FiredTrigger
-  readonly installMs: number
   readonly evidence: Evidence
   /** The mistake in the test that has made the injection fail. */
   readonly mistake?: Mistake
 }
 
 /** One try to inject an episode. The times are ns on the clock. */
-interface Attempt extends Pick<ActiveEpisode, 'startedAt' | 'injection' | 'evidence'> {
+interface Attempt extends Pick<ActiveEpisode, 'requestedAt' | 'startedAt' | 'injection' | 'evidence'> {
   readonly installed?: number
   readonly failure?: unknown
 }
@@ -78,6 +76,7 @@ export class EpisodeRunner {
   private readonly undoing = new Set<number>()
   private readonly company = new Company()
   private readonly standingBy = new Set<number>()
+  private readonly delayed = new Set<number>()
   /** The plans of the episodes that have begun, without placeholders. */
   private readonly plans = new Map<number, Json>()
   private lastTargets: Promise<readonly string[]> = Promise.resolve([])
@@ -97,9 +96,9 @@ export class EpisodeRunner {
     return this.plans.has(number)
   }
 
-  /** Whether the episode has missed, and waits for its second try. */
-  isStandingBy(number: number): boolean {
-    return this.standingBy.has(number)
+  /** Whether the episode has missed and waits for its second try, or is still active after a wait for a leader. */
+  isWaiting(number: number): boolean {
+    return this.standingBy.has(number) || (this.delayed.has(number) && !this.isOver(number))
   }
 
   isOver(number: number): boolean {
@@ -133,30 +132,37 @@ export class EpisodeRunner {
       if (isWanted()) attempt = await this.attempt(number, plan, last)
       this.standingBy.delete(number)
     }
-    const { startedAt, injection, installed, failure } = attempt
+    const { requestedAt, startedAt, injection, installed: installedAt = clock.now(), failure } = attempt
     let { evidence } = attempt
     if (aim !== undefined && event !== undefined) {
       const summary = `aimed at: ${describeFiredTrigger(aim, event)}; ${evidence.summary}`
       evidence = { ...evidence, summary }
     }
-    const installMs = toMs((installed ?? clock.now()) - startedAt)
+    const waitMs = toMs(startedAt - requestedAt)
+    const times = { ...(waitMs > 0 && { waitMs }), installMs: toMs(installedAt - startedAt) }
     const { targets, done } = injection ?? NO_INJECTION
-    const observeMs = toMs(clock.now() - (installed ?? clock.now()))
+    const observeMs = toMs(clock.now() - installedAt)
     recorder.recordFault(
       name,
       evidence.held ? 'ok' : 'fail',
-      { phase: 'injected', episode: number, targets, done, installMs, observeMs, evidence },
+      { phase: 'injected', episode: number, targets, done, ...times, observeMs, evidence },
       evidence.held ? undefined : 'had no effect',
     )
-    return { number, startedAt, ...omitUndefined({ injection, event }), installMs, evidence, ...pickMistake(failure) }
+    const found = { ...omitUndefined({ injection, event }), evidence, ...pickMistake(failure) }
+    return { number, requestedAt, startedAt, installedAt, ...found }
   }
 
   /** @param last the nodes for the plan's `$last`, if it has that */
   private async attempt(number: number, plan: Json, last: readonly string[] | undefined): Promise<Attempt> {
     const { clock, random, faults } = this.options
     const fault = faults.get(this.episode(number).fault)!
-    const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
-    const found: Omit<Attempt, 'evidence'> = { startedAt: clock.now() }
+    const found: Omit<Attempt, 'evidence'> = { requestedAt: clock.now(), startedAt: clock.now() }
+    const watched = watchLeaderWait(this.options.cluster, plan, () => {
+      if (found.injection !== undefined) return
+      Object.assign(found, { startedAt: clock.now() })
+      this.delayed.add(number)
+    })
+    const cluster = { ...this.options.cluster, ...watched, random: random.fork(`targets/${number}`) }
     this.active.add(number)
     try {
       if (last?.length === 0) throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
@@ -227,14 +233,17 @@ export class EpisodeRunner {
   /** Records the result of `findRemark` as a warning. */
   async recordRemark(active: ActiveEpisode): Promise<void> {
     const remark = await this.findRemark(active)
-    if (remark === undefined) return
+    const { firesLater } = this.options.faults.get(this.episode(active.number).fault)!
+    if (remark !== undefined) this.recordUnnoticed(active.number, remark, firesLater)
+  }
+
+  /** Records that the system has not met an episode, which therefore does not count. */
+  recordUnnoticed(number: number, why: string, hasNotFired?: true): void {
     this.options.recorder.recordObservation({
       kind: 'warning',
-      message: `${this.formatName(active.number)}: ${remark}`,
-      unnoticedEpisode: active.number,
-      ...(this.options.faults.get(this.episode(active.number).fault)!.firesLater && {
-        hasNotFired: true,
-      }),
+      message: `${this.formatName(number)}: ${why}`,
+      unnoticedEpisode: number,
+      ...omitUndefined({ hasNotFired }),
     })
   }
 
@@ -306,7 +315,7 @@ export class EpisodeRunner {
   /** Records the end of an episode. `begun` and `undone` are the start and end of its heal; ns on the clock. */
   private recordEnd(active: ActiveEpisode, begun: number, undone: number, evidence: Evidence): void {
     const { clock, recorder, faults } = this.options
-    const { number, startedAt, injection = NO_INJECTION, installMs, event } = active
+    const { number, startedAt, installedAt, injection = NO_INJECTION, event } = active
     const { targets, done } = injection
     const planned = this.episode(number)
     const { fault } = planned
@@ -331,7 +340,7 @@ export class EpisodeRunner {
       ...omitUndefined({ event }),
       targets: [...targets],
       done,
-      installMs,
+      installMs: toMs(installedAt - startedAt),
       evidence: active.evidence,
       healMs,
       healEvidence: evidence,
@@ -359,20 +368,6 @@ export class EpisodeRunner {
   private episode(number: number): PlannedEpisode {
     return this.options.schedule.episodes[number]!
   }
-}
-
-/**
- * Adds the choices made at injection, such as the target nodes, to a plan. Returns the original plan if the result
- * would be invalid.
- */
-const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Json => {
-  if (!isRecord(plan)) return plan
-  const known = { ...(targets.length > 0 ? { targets } : {}), ...(isRecord(done) ? done : {}) }
-  const filled = Object.fromEntries(
-    Object.entries(plan).map(([field, value]) => [field, known[field as keyof typeof known] ?? value]),
-  )
-  const parsed = fault.schema.safeParse(filled)
-  return parsed.success ? parsed.data : plan
 }
 
 const explainFailedHeal = (name: string, why: string, cause: unknown): EnvironmentError =>

@@ -103,6 +103,7 @@ describe('a schedule from a file', () => {
     const content = { version: 1, run: 'r', system: 'etcd', seed: 1, timeLimitS: 60, executed }
     expect(read(content)).toEqual({
       system: 'etcd',
+      lengthsFrom: 'request',
       episodes: [{ name: 'x', at: 12.34, for: 47.66, fault: 'kill', plan: { targets: ['n3'] } }],
     })
   })

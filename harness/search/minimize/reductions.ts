@@ -10,6 +10,7 @@ import { chooseClientNode } from '../../../results/contracts/run-parameters.ts'
 import {
   type ExecutedSchedule,
   fitAimedEpisodes,
+  keepLengths,
   type PlannedCall,
   type PlannedEpisode,
   toPlannedCall,
@@ -249,7 +250,7 @@ export const replaceTriggers = (
   const done = executed.flatMap((episode) => ('skipped' in episode || episode.for <= 0 ? [] : [episode]))
   const variant = (planOf: (episode: (typeof done)[number]) => Json) =>
     withEpisodes(
-      { ...run, schedule },
+      { ...run, schedule: { ...schedule, ...keepLengths(done) } },
       fitAimedEpisodes(
         done.map((episode) => {
           // A rounded time would miss the event of an aimed episode.

@@ -5,7 +5,7 @@
  */
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { chooseClientNode } from '../../../results/contracts/run-parameters.ts'
-import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
+import { keepLengths, type PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import { roundToTenthMs, withCalls, withEpisodes } from './reductions.ts'
 import type { Violation } from './violation.ts'
@@ -63,7 +63,8 @@ export const toTimeline = (found: Violation, targets: 'planned' | 'actual'): Run
             plan: targets === 'planned' ? planned.plan : plan,
           },
   )
-  return withCalls(withEpisodes(found.run, episodes), found.calls)
+  const schedule = { ...found.run.schedule, ...keepLengths(found.executed.executed) }
+  return withCalls(withEpisodes({ ...found.run, schedule }, episodes), found.calls)
 }
 
 /** The planned episodes in the order in which they began. Those that never began come last. */
