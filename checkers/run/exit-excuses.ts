@@ -9,10 +9,12 @@ import type { ExcuseName } from '../core/excuses.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { changesClocks } from '../shared/clock-shift.ts'
-import { type Episode, formatEpisodeName, type TimedObservation } from '../shared/fault-events.ts'
+import { type Episode, formatEpisodeName, type Observation, type TimedObservation } from '../shared/fault-events.ts'
 import { findTornWriteFault, isHarmfulToData } from './tolerance.ts'
 
 type Exit = TimedObservation<'exit'>
+/** An exit as a running test sees it, before the history gives it a time. */
+export type Ending = Extract<Observation, { kind: 'exit' }>
 
 /** The faults after which a system may declare that it stops on purpose. */
 export type StopCause = 'clock' | 'membership'
@@ -38,11 +40,15 @@ const START_NS = 1e9
 const ABORTS: readonly unknown[] = ['SIGABRT', 134, 'SIGBUS', 135, 'SIGTRAP', 133]
 const BUGS: readonly unknown[] = ['SIGSEGV', 139, 'SIGILL', 132, 'SIGFPE', 136, 'SIGSYS', 159]
 
-const hasEndedWith = (endings: readonly unknown[], { signal, exitCode, site }: Exit): boolean =>
+const hasEndedWith = (endings: readonly unknown[], { signal, exitCode, site }: Ending): boolean =>
   [signal, exitCode, site?.signal].some((one) => endings.includes(one))
 
-export const isOrderly = (exit: Exit): boolean =>
+export const isOrderly = (exit: Ending): boolean =>
   exit.hasFatalError !== true && !hasEndedWith(ABORTS, exit) && !hasEndedWith(BUGS, exit)
+
+/** Whether an exit is neither the end of a job nor a service's way to ask for a restart. It judges nothing. */
+export const looksLikeCrash = (exit: Ending): boolean =>
+  exit.hasFinished !== true && !(exit.isSupervised === true && (exit.exitCode === 0 || isOrderly(exit)))
 
 export const findStart = ({ time, upMs = Number.POSITIVE_INFINITY }: Exit): number => time - upMs * 1e6
 

@@ -7,11 +7,11 @@ import { listRuleTexts } from '../../results/report/rules.ts'
 import { formatList, pluralize, printableLine } from '../../results/report/text.ts'
 import { type Coverage, describeLists, describeSnapshotProblems, describeUnknownRuns } from '../search/loop/coverage.ts'
 import type { HuntResult } from '../search/loop/hunt.ts'
-import { formatEffort } from '../search/loop/levels.ts'
+import { formatEffort, listLevels } from '../search/loop/levels.ts'
 
 /** @example '48 cases; 25 runs in 47 s' */
 const describeWork = ({ runs, tookMs, earlierRuns, knownRuns, search, hasEnded }: Coverage): string => {
-  const cases = search.sweep?.levels.reduce((sum, { done }) => sum + done, 0) ?? 0
+  const cases = listLevels(search).reduce((sum, { done }) => sum + done, 0)
   const earlier = earlierRuns > 0 ? `, and ${earlierRuns} more in earlier hunts of this build` : ''
   return [
     ...(cases > 0 ? [pluralize(cases, 'case')] : []),

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { HEARTBEAT_MS } from '../../results/contracts/heartbeat.ts'
 import { type HuntPage, locatePages, type MapCell } from '../../results/contracts/hunt-page.ts'
+import type { ReasonCode } from '../../results/contracts/outcome.ts'
 import type { FoundAnomaly } from '../../results/contracts/run.ts'
 import { storedVersions } from '../../results/contracts/versions.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
@@ -20,9 +21,10 @@ import { type Campaign, type CampaignFinding, summarizeFinding } from '../search
 import { type Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
 import { formatHeadline } from '../search/loop/headline.ts'
 import type { HuntResult } from '../search/loop/hunt.ts'
-import { describeLevel } from '../search/loop/levels.ts'
+import { describeLevel, listLevels } from '../search/loop/levels.ts'
 import { buildMap, FULL_RUNS } from '../search/loop/map.ts'
 import type { RunChooser } from '../search/loop/search.ts'
+import { countSuspicions, describeSuspicion } from '../search/loop/suspicions.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 import type { Attempt, MapCase } from '../search/sweep/agenda.ts'
@@ -45,6 +47,8 @@ type Findings = readonly (readonly [CampaignFinding, MinimizedFinding])[]
 
 /** The content of the page is renewed this often, ms. For a large hunt, that takes at most this share of the time. */
 const REFRESH = { usualMs: 10_000, longestMs: 60_000, maxShare: 0.002 } as const
+
+const SHOWN_ELSEWHERE: readonly ReasonCode[] = ['interrupted', 'unconfirmed-violation']
 
 /** A hunt may have a violation in every run. Writing the page for them takes at most this share of the time. */
 const MAX_SHARE_OF_VIOLATIONS = 0.02
@@ -106,6 +110,7 @@ export class HuntPageWriter {
 
   private describe(end: HuntEnd | undefined): HuntPage {
     const begun = monotonicMs()
+    this.unminimized.updateSuspicions(this.options.coverage.suspicions)
     const unminimized = this.unminimized.update((anomaly) => this.isSettled(anomaly, end))
     const described = { ...describeHunt(this.options, end), ...(unminimized.total > 0 && { unminimized }) }
     const mask = (_: string, value: unknown) => (typeof value === 'string' ? maskSecrets(value) : value)
@@ -134,7 +139,8 @@ export class HuntPageWriter {
       writeAtomically(folder, `${this.id}.html`, html)
       this.unminimized.removeObsoletePlans()
       const found = [...(campaign?.findings.values() ?? [])]
-      if (isDue && !this.isStopped) onPage?.({ page, found, unminimized: this.unminimized.first })
+      const [suspicion] = this.options.coverage.suspicions
+      if (isDue && !this.isStopped) onPage?.({ page, found, unminimized: this.unminimized.first, suspicion })
       return page
     } catch (error) {
       if (!this.hasWarned) warn(`could not write the page of this hunt: ${messageOf(error)}`)
@@ -167,11 +173,12 @@ const describeHunt = (options: HuntPageOptions, end: HuntEnd | undefined): HuntP
     headline: chooseHeadline(coverage, findings, end),
     totals: describeCounts(coverage),
     remarks: [
-      ...(end?.summary.reasons.flatMap(({ code, message }) => (code === 'interrupted' ? [] : message)) ?? []),
+      ...[...coverage.suspicions].flatMap((one) => [describeSuspicion(one), ...(one.replay ? [one.replay] : [])]),
+      ...(end?.summary.reasons.flatMap(({ code, message }) => (SHOWN_ELSEWHERE.includes(code) ? [] : message)) ?? []),
       ...(end?.summary.expected === undefined ? [] : [end.summary.expected]),
       ...(hasRuns && end?.summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
     ],
-    levels: (coverage.search.sweep?.levels ?? []).map((level) => ({
+    levels: listLevels(coverage.search).map((level) => ({
       text: describeLevel(level),
       done: level.done,
       total: level.done + level.waiting + level.undecided,
@@ -201,6 +208,8 @@ const chooseHeadline = (coverage: Coverage, findings: Findings, end: HuntEnd | u
   if (findings.length > 1) return `violations with ${pluralize(findings.length, 'cause')}`
   const found = findings[0]?.[1].report.says ?? runs.find(({ outcome }) => outcome === 'violation')?.says
   if (found !== undefined) return found
+  const [suspected] = countSuspicions(coverage.suspicions)
+  if (suspected !== undefined) return formatHeadline(suspected, search)
   const outcome = end?.summary.outcome ?? 'valid'
   if (outcome !== 'valid')
     return formatHeadline(outcome === 'interrupted' ? 'interrupted before a verdict' : 'no verdict', search)

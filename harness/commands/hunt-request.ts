@@ -5,6 +5,7 @@ import { formatSystem } from '../../results/contracts/user-system.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
+import type { Suspicion } from '../search/loop/suspicions.ts'
 import type { Shard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import type { HuntRequest } from './open-hunt.ts'
@@ -15,6 +16,8 @@ export interface HuntProgress {
   readonly page: string
   readonly found: readonly MinimizedFinding[]
   readonly unminimized: UnminimizedViolations['first']
+  /** The oldest violation that no run from the start has confirmed. */
+  readonly suspicion?: Suspicion | undefined
 }
 
 export interface SingleHuntRequest extends HuntRequest {

@@ -15,8 +15,9 @@ import { createChooser } from '../search/hunt/strategies.ts'
 import { Coverage, describeCounts, describeCoverage, describeHuntSaturation } from '../search/loop/coverage.ts'
 import { formatHeadline } from '../search/loop/headline.ts'
 import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
-import { describeLevel } from '../search/loop/levels.ts'
+import { describeLevel, listLevels } from '../search/loop/levels.ts'
 import { HuntStatus } from '../search/loop/status.ts'
+import { countSuspicions } from '../search/loop/suspicions.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
 import { restrictToShard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
@@ -103,6 +104,7 @@ const searchAndMinimize = async (
     onChoice: (chosen) => {
       status.chosen = chosen
     },
+    onSuspicion: () => void writer.refresh(),
     onViolation: (violation) => writer.addViolation(violation),
     onProgress: () => {
       // A queue has its own deadline, which must give way to the least search as well.
@@ -164,15 +166,17 @@ const minimizeFound = async (
   })
 }
 
-const listReasons = ({ reasons, expected }: HuntReport['summary']): readonly string[] => [
+const listReasons = ({ summary: { reasons, expected }, coverage }: HuntReport): readonly string[] => [
   ...reasons.filter(({ code }) => code !== 'not-reproduced').map(({ message }) => chalk.yellow(message)),
+  ...[...coverage.suspicions].flatMap(({ replay }) => (replay ? `${label('repeat')}${replay}` : [])),
   ...(expected === undefined ? [] : [expected]),
 ]
 
 const listPage = (page: string | undefined): readonly string[] => (page ? [`${label('hunt')}${shortenPath(page)}`] : [])
 
 /** A violation and an error speak for themselves. */
-const listHeadline = ({ summary, coverage: { search, knownRuns }, violation }: HuntReport): readonly string[] => {
+const listHeadline = ({ summary, coverage, violation }: HuntReport): readonly string[] => {
+  const { search, knownRuns, suspicions } = coverage
   if (violation !== undefined || summary.outcome === 'violation' || summary.outcome === 'error') return []
   const result = {
     valid: `no ${knownRuns > 0 ? 'new ' : ''}violation`,
@@ -180,16 +184,17 @@ const listHeadline = ({ summary, coverage: { search, knownRuns }, violation }: H
     interrupted: 'interrupted',
   }
   return [
-    formatHeadline(result[summary.outcome], search) +
+    formatHeadline([...countSuspicions(suspicions), result[summary.outcome]].join('; '), search) +
       (summary.outcome === 'unknown' ? '; the reason is at the end' : ''),
   ]
 }
 
 /** A hunt with a violation ends with it, and leaves its coverage to its page. */
-const describeBriefly = ({ coverage, summary, campaign, page }: HuntReport, minimized: MinimizedFinding): string => {
-  const more = [...listReasons(summary), ...listPage(page)]
+const describeBriefly = (report: HuntReport, minimized: MinimizedFinding): string => {
+  const { coverage, campaign, page } = report
+  const more = [...listReasons(report), ...listPage(page)]
   if (campaign === undefined) return formatScreen(minimized.report.screen!, [...listMinimizedFacts(minimized), ...more])
-  const levels = coverage.search.sweep?.levels.filter(({ done }) => done > 0) ?? []
+  const levels = listLevels(coverage.search).filter(({ done }) => done > 0)
   return [describeCounts(coverage), ...levels.map(describeLevel), ...more, '', ...describeCauses(campaign)].join('\n')
 }
 
@@ -219,7 +224,7 @@ export const describeHuntReport = (report: HuntReport, isBrief = false): string 
     ...(campaign ? describeCauses(campaign) : minimized ? [describeMinimizedRun(minimized)] : []),
     ...(isBrief && isApplication ? describeApplicationHunt(report, replicaAdvice) : describeTotals(report)),
     ...listPage(report.page),
-    ...listReasons(summary),
+    ...listReasons(report),
     ...(error === undefined ? [] : ['', error]),
   ].join('\n')
 }

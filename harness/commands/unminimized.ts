@@ -8,6 +8,7 @@ import { formatRunCommand } from '../../results/replay-command.ts'
 import { files, writeAtomically } from '../../results/store.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { describeCause } from '../search/guard/symptoms.ts'
+import type { Suspicion } from '../search/loop/suspicions.ts'
 import { formatPlan, makeFinding } from '../search/minimize/finding.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 
@@ -19,6 +20,7 @@ export class UnminimizedViolations {
   first: { readonly violation: Violation; readonly replay: string } | undefined
   /** Each violation, with its plan file once it has one. */
   private readonly plans = new Map<Violation, string | undefined>()
+  private readonly suspectedPlans = new Map<Suspicion, string>()
   private readonly obsoletePlans: string[] = []
   private written = 0
 
@@ -55,6 +57,20 @@ export class UnminimizedViolations {
     return { listed, total: this.plans.size }
   }
 
+  /** Stores the plan of each open suspicion, so that it outlives a hunt that is stopped. @throws StoreError */
+  updateSuspicions(open: ReadonlySet<Suspicion>): void {
+    for (const [suspicion, plan] of this.suspectedPlans)
+      if (!open.has(suspicion) && this.suspectedPlans.delete(suspicion)) this.obsoletePlans.push(plan)
+    for (const suspicion of open.values().take(MAX_LISTED)) {
+      const { violation } = suspicion
+      if (violation === undefined) continue
+      const plan = this.suspectedPlans.getOrInsertComputed(suspicion, () =>
+        this.writePlan(violation, violation.anomaly),
+      )
+      suspicion.replay = formatRunCommand('replay', plan)
+    }
+  }
+
   /** Call it once the page no longer names them. */
   removeObsoletePlans(): void {
     for (const plan of this.obsoletePlans.splice(0)) rmSync(plan, { force: true })
@@ -64,6 +80,7 @@ export class UnminimizedViolations {
     const { folder, activity } = violation.result
     const hasReport = folder !== undefined && existsSync(join(folder, files.report))
     const path = hasReport ? folder : this.writePlan(violation, anomalies[0]!)
+    if (!hasReport) this.plans.set(violation, path)
     return {
       seed: violation.run.seed,
       anomalies: [...new Set(anomalies.map(({ type }) => type))],
@@ -81,7 +98,6 @@ export class UnminimizedViolations {
     const cause = describeCause(violation, anomaly, this.catalog)
     const plan = makeFinding(violation.run, { ...anomaly, cause }, violation.result.verdict)
     writeAtomically(this.folder, basename(path), formatPlan(plan))
-    this.plans.set(violation, path)
     return path
   }
 }

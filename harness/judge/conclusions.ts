@@ -73,11 +73,18 @@ const applyExpectation = (
   return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
 }
 
-/** Counts outcomes, such as `7 valid, 1 violation, 0 unknown, no errors`. */
-export const describeOutcomes = (all: readonly Pick<Conclusion, 'outcome'>[]): string => {
+/**
+ * Counts outcomes, such as `7 valid, 1 violation, 0 unknown, no errors`.
+ * @param suspected counts the violations that are not confirmed, as text
+ */
+export const describeOutcomes = (
+  all: readonly Pick<Conclusion, 'outcome'>[],
+  suspected: readonly string[] = [],
+): string => {
   const count = (wanted: Outcome): number => all.filter(({ outcome }) => outcome === wanted).length
-  const [violations, errors] = [pluralize(count('violation'), 'violation'), pluralize(count('error'), 'error')]
-  return `${count('valid')} valid, ${violations}, ${count('unknown')} unknown, ${errors}`
+  const confirmed = count('violation') === 0 && suspected.length > 0 ? [] : [pluralize(count('violation'), 'violation')]
+  const violations = [...confirmed, ...suspected].join(', ')
+  return `${count('valid')} valid, ${violations}, ${count('unknown')} unknown, ${pluralize(count('error'), 'error')}`
 }
 
 /** Counts the outcomes of a search, which may have millions of runs. */

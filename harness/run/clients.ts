@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import type { Call, Key } from '../../checkers/core/history/history.ts'
+import { type Ending, looksLikeCrash } from '../../checkers/run/exit-excuses.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
@@ -30,6 +31,8 @@ export interface ClientsContext {
   readonly triggers: Triggers
   /** The keys that clients have used so far. */
   readonly keys: ReadonlySet<Key>
+  /** The processes that have ended by themselves so far. */
+  readonly exits: readonly Ending[]
   /** Ends the main phase early. */
   readonly signal: AbortSignal
 }
@@ -187,12 +190,15 @@ const runInTurn = async ({ run, plan, clock, interpreter, signal }: ClientsConte
 }
 
 const runScript = async (context: ClientsContext): Promise<void> => {
-  const { run, clock, injector, signal } = context
+  const { run, clock, injector, exits, signal } = context
   let fromS = 0
   for (const checkpoint of run.schedule.checkpoints ?? []) {
     const due = sleep(clock, Math.ceil(seconds(checkpoint - fromS)), signal)
     await Promise.all([runSection(context, fromS, checkpoint), injector.awaitEpisodesBefore(checkpoint), due])
-    if (!(await passCheckpoint(context, injector.mayDropWorkAfter(checkpoint)))) return
+    // A restarted service passes the checkpoint, and the later faults would only hide which one has crashed it.
+    const isSound =
+      !exits.some(looksLikeCrash) && (await passCheckpoint(context, injector.mayDropWorkAfter(checkpoint)))
+    if (!isSound || exits.some(looksLikeCrash)) return
     injector.resume(checkpoint)
     fromS = checkpoint
   }

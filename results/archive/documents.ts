@@ -166,7 +166,11 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         .array(unitCoverage)
         .exactOptional()
         .describe('what the systematic search on virtual time has covered'),
-      levels: z.array(levelCoverage).exactOptional().describe('the levels of the systematic search'),
+      breadth: levelCoverage.exactOptional().describe('level 0: a cut of each link and a kill of each service'),
+      levels: z.array(levelCoverage).exactOptional().describe('the levels of the systematic search, from level 1'),
+      suspected: z
+        .array(z.object({ seed: z.number(), summary: z.string(), replay: z.string().exactOptional() }))
+        .describe('violations of branches that no run from the start has confirmed'),
       scope: sweepScope.exactOptional().describe('the calls and the bounds to which the levels refer'),
       least: z
         .object({

@@ -33,6 +33,8 @@ const noVerdictCodes = [
   'too-few-verdicts',
   /** A hunt has ended before its least search, or before the level that the user has asked for. */
   'search-incomplete',
+  /** A branch of a search has a violation, and no run from the start has confirmed it. */
+  'unconfirmed-violation',
 ] as const
 
 /** Failures of the machine, the container engine or a fault. They say nothing about the tested system. */

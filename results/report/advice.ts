@@ -125,6 +125,7 @@ const advice: AdviceTable = {
   unsupported: undefined,
   abandoned: undefined,
   'too-few-verdicts': undefined,
+  'unconfirmed-violation': undefined,
   'search-incomplete': undefined,
   infrastructure: RUN_AGAIN,
   'build-failed':

@@ -10,6 +10,7 @@ import { version } from '../../base/version.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
 import { formatBriefly } from '../../judge/report.ts'
+import { findSuspicion } from '../../search/loop/suspicions.ts'
 import type { Case } from './case.ts'
 
 export const describeJob = (startedAt: Date, tookMs: number, config: string) => ({
@@ -65,6 +66,14 @@ export const recordCaseNotRun = (one: Case, says: string, more: readonly Reason[
   retried: [],
   environment: {},
 })
+
+/** The record of a case that was stopped. With a suspected violation among its reasons, it must not look skipped. */
+export const recordStoppedCase = (one: Case, says: string, reasons: readonly Reason[]): CaseRecord => {
+  const suspicion = findSuspicion(reasons)
+  if (suspicion === undefined) return recordCaseNotRun(one, says)
+  const suspected = { ...deriveOutcomeFields(deriveConclusion([suspicion])), says: `${suspicion.message}; ${says}` }
+  return { ...recordCaseNotRun(one, says), ...suspected }
+}
 
 const describeCase = ({ name, place, faults, run }: Case) => {
   const { system, workload, backend, seed, command } = run

@@ -11,12 +11,13 @@ import { formatBriefly } from '../../judge/report.ts'
 import { describeViolation } from '../../search/guard/check.ts'
 import { describeCounts } from '../../search/loop/coverage.ts'
 import { describeFaultsHit, formatHeadline } from '../../search/loop/headline.ts'
-import { describeLevel } from '../../search/loop/levels.ts'
+import { describeLevel, listLevels } from '../../search/loop/levels.ts'
+import { findSuspicion, toReason } from '../../search/loop/suspicions.ts'
 import type { MinimizedFinding } from '../../search/minimize/minimize.ts'
 import type { HuntReport } from '../hunt.ts'
 import { formatHuntCommand, type HuntProgress, type SingleHuntRequest } from '../hunt-request.ts'
 import type { Case } from './case.ts'
-import { deriveOutcomeFields, recordCase, recordCaseNotRun } from './case-record.ts'
+import { deriveOutcomeFields, recordCase, recordStoppedCase } from './case-record.ts'
 
 const recordNewFinding = (one: MinimizedFinding, folder: string | undefined) => {
   const file = one.savedTo ?? join(one.folder, findingFiles.plan)
@@ -31,7 +32,7 @@ const recordNewFinding = (one: MinimizedFinding, folder: string | undefined) => 
 /** Describes a hunt that has not ended, so that a job that is killed still has its page and its findings. */
 export const recordRunningHunt = (
   one: Case,
-  { page, found, unminimized }: HuntProgress,
+  { page, found, unminimized, suspicion }: HuntProgress,
   folder: string,
 ): CaseRecord => {
   const [first] = found
@@ -39,7 +40,7 @@ export const recordRunningHunt = (
     ? recordCase(one, { ...first, tookMs: 0 }, folder)
     : unminimized
       ? { ...recordCase(one, unminimized.violation.result, folder), command: unminimized.replay }
-      : recordCaseNotRun(one, 'not finished before the job was stopped')
+      : recordStoppedCase(one, 'not finished before the job was stopped', suspicion ? [toReason(suspicion)] : [])
   return {
     ...record,
     page: relativePath(folder, page),
@@ -55,8 +56,7 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
   const { hunt, coverage, summary, violation, minimized, campaign, page } = report
   const { tookMs, runs, rules } = coverage
   const place = formatHuntCommand(hunt, request)
-  const { sweep, least } = coverage.search
-  const levels = [...describeFaultsHit(least!), ...(sweep?.levels.map(describeLevel) ?? [])]
+  const levels = [...describeFaultsHit(coverage.search.least!), ...listLevels(coverage.search).map(describeLevel)]
   // CI services follow a case over time, so what names it must not depend on its outcome.
   const identity = {
     name: `hunt ${hunt.system}`,
@@ -78,15 +78,15 @@ export const recordHunt = (request: SingleHuntRequest, report: HuntReport, folde
     const detail = [...reports, `found in ${pluralize(runs.length, 'run')} of ${place}`].join('\n\n')
     return { ...record, ...identity, rules, findings, detail }
   }
+  const reason = findSuspicion(summary.reasons) ?? summary.reasons[0]
+  const [suspicion] = coverage.suspicions
   return {
     ...identity,
-    command: place,
+    command: suspicion?.replay ?? place,
     system: hunt.system,
     backend: hunt.backend,
     ...deriveOutcomeFields(summary),
-    says:
-      violation?.anomaly.summary ??
-      formatHeadline(summary.reasons[0]?.message ?? describeCounts(coverage), coverage.search),
+    says: violation?.anomaly.summary ?? formatHeadline(reason?.message ?? describeCounts(coverage), coverage.search),
     ...omitUndefined({ rules, excuses: summary.excuses, expected: summary.expected }),
     tookMs,
     retried: [],

@@ -1,8 +1,10 @@
 /** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
+import { deriveConclusion, INTERRUPTION } from '../../../results/contracts/outcome.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
+import { Coverage } from '../../search/loop/coverage.ts'
 import type { Case } from './case.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { makeCase, makeResult } from './testing/cases.ts'
@@ -178,6 +180,14 @@ describe('a hunt', () => {
     expect(events).toEqual(['run', 'end', 'hunt', 'end', 'hunt', 'end', 'run', 'end'])
     expect(records.map(({ code }) => code)).toEqual([0, 253, 253, 0])
     expect(records[1]).toMatchObject({ name: 'b', says: expect.stringContaining('no engine') })
+  })
+
+  test('that the budget stops while a suspected violation waits is unknown, and says so', async () => {
+    const suspicion = { code: 'unconfirmed-violation', message: 'suspected violation: lost' } as const
+    const coverage = Object.assign(new Coverage(), { search: { least: { hit: [], missing: [] } } })
+    const report = { hunt, coverage, summary: deriveConclusion([INTERRUPTION, suspicion]) }
+    const { records } = await run([makeCase('a', {}, { hunt })], [], { hunt: async () => report as never })
+    expect(records).toMatchObject([{ result: 'unknown', code: 2, says: expect.stringMatching(/^suspected.*budget/) }])
   })
 
   test('does not start if its whole time does not fit into the budget', async () => {

@@ -5,7 +5,7 @@
  */
 import { formatCaseLine } from '../../../results/ci/console.ts'
 import type { CaseRecord } from '../../../results/ci/record.ts'
-import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/contracts/outcome.ts'
+import { hasReason, INTERRUPTION, isInfrastructureFailure, type Reason } from '../../../results/contracts/outcome.ts'
 import { withConfidenceInterval } from '../../../results/contracts/violation-share.ts'
 import { isQuick } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
@@ -17,7 +17,7 @@ import { KnownFindings } from '../../search/guard/known.ts'
 import type { HuntReport } from '../hunt.ts'
 import type { HuntProgress, SingleHuntRequest } from '../hunt-request.ts'
 import type { Case } from './case.ts'
-import { recordCase, recordCaseNotRun } from './case-record.ts'
+import { recordCase, recordCaseNotRun, recordStoppedCase } from './case-record.ts'
 import type { CiConfig } from './config.ts'
 import { recordHunt, recordRunningHunt } from './hunt-case.ts'
 import { type CaseOutcome, runCase } from './run-case.ts'
@@ -126,9 +126,9 @@ class Attempts {
     return timeBudget.fits(this.one) ? undefined : this.leftOut('not run:', 'was too short')
   }
 
-  private leftOut(what: string, why: string): CaseRecord {
+  private leftOut(what: string, why: string, reasons: readonly Reason[] = []): CaseRecord {
     const budget = `the budget of ${(this.running.timeBudget.budgetMs ?? 0) / 1000} s`
-    return recordCaseNotRun(this.one, `${what} ${budget} ${why}`)
+    return recordStoppedCase(this.one, `${what} ${budget} ${why}`, reasons)
   }
 
   /** A hunt is not retried, because it goes on by itself after a run that has failed. */
@@ -147,7 +147,7 @@ class Attempts {
     // A hunt that the budget has stopped still says how far it has got.
     return {
       ...record,
-      ...(isStopped && this.leftOut('stopped:', 'was over')),
+      ...(isStopped && this.leftOut('stopped:', 'was over', record.reasons)),
       tookMs: Math.round(monotonicMs() - begun),
     }
   }
@@ -172,7 +172,7 @@ class Attempts {
     if (hasReason(result.verdict, 'not-run')) return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
     const durations = { tookMs: Math.round(tookMs), retried }
     if (summary.outcome === 'interrupted' && !signal.aborted)
-      return { ...this.leftOut('stopped:', 'was over'), ...durations }
+      return { ...this.leftOut('stopped:', 'was over', summary.reasons), ...durations }
     timeBudget.recordDuration(one, one.finding ? result.tookMs : tookMs)
     this.last = result
     return {

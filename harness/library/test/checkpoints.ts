@@ -36,6 +36,8 @@ export class Checkpoints {
   private nextId = FIRST_ID
   /** The actions that must succeed, each at one replica: those that did so at the first checkpoint. */
   private working: readonly { readonly action: ProbedSource; readonly thread: number }[] | undefined
+  /** Whether an answer has shown damage that no waiting repairs, such as a repeated effect. */
+  private isBrokenForGood = false
 
   constructor(
     private readonly log: CallLog,
@@ -82,7 +84,7 @@ export class Checkpoints {
     const { test, servers, settleMs } = this.settings
     for (const query of listQueries(test, [], servers))
       for (let pauseMs = PAUSE_MS; !((yield { call: query.call, thread: 0 }) && this.holds(query)); pauseMs *= 2) {
-        if (pauseMs > settleMs) return false
+        if (pauseMs > settleMs || this.isBrokenForGood) return false
         yield pauseMs
       }
     return true
@@ -93,7 +95,8 @@ export class Checkpoints {
     let holds = false
     // The checker meets the same error again, and reports it.
     collectErrorMessages(() => {
-      holds = settling?.holds(answers.at(-1)!, actions) ?? true
+      this.isBrokenForGood ||= settling?.isDecided?.(answers.at(-1)!, actions) === true
+      holds = !this.isBrokenForGood && (settling?.holds(answers.at(-1)!, actions) ?? true)
     })
     return holds
   }

@@ -8,6 +8,7 @@ const samples = {
   kill: builtIn.kill(['n1']),
   pause: builtIn.pause('leader'),
   isolate: builtIn.isolate('one', 'mute'),
+  cut: builtIn.cut('api', 'db'),
   loss: builtIn.loss('all', 60),
   slowLinks: builtIn.slowLinks({ links: { of: 'all', with: 'all' }, ms: 5, jitterMs: 2, distribution: 'uniform' }),
   slowDisks: builtIn.slowDisks('one', 262_144),

@@ -38,6 +38,8 @@ export const builtIn = {
   kill: (targets: Targets) => named('kill', { targets }),
   pause: (targets: Targets) => named('pause', { targets }),
   isolate: (targets: Targets, shape: 'isolate' | 'mute' | 'deaf' = 'isolate') => named('partition', { shape, targets }),
+  /** Drops the packets in this one direction. */
+  cut: (from: string, to: string) => named('partition', { shape: 'link', from, to, way: 'one' }),
   loss: (of: Targets, percent: number) => named('loss', { links: { of }, percent }),
   slowLinks: (latency: Latency) => named('slowLinks', latency),
   slowDisks: (targets: Targets, bytesPerSecond: number) => named('slowDisks', { targets, bytesPerSecond }),

@@ -25,6 +25,7 @@ import type { ChosenRun } from '../hunt/scheduler.ts'
 import { createChooser } from '../hunt/strategies.ts'
 import { countPlaces, describeOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
 import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
+import { countSuspicions, findSuspicion } from '../loop/suspicions.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { choosePolicy } from '../policy/choose.ts'
@@ -348,7 +349,7 @@ class FindingSearch {
   private printProgress(describe: () => string): void {
     if (monotonicMs() - this.printedAt < PROGRESS_MS) return
     this.printedAt = monotonicMs()
-    this.options.printLine(describe())
+    this.options.printLine([...countSuspicions(this.search.suspicions), describe()].join('; '))
   }
 
   private async reportViolation(found: RunResult): Promise<FindingCheck> {
@@ -372,8 +373,8 @@ class FindingSearch {
     const reasons = [...search.listProblems(), ...this.reasons, ...(isTested ? [] : [vain])]
     const common = { result: exact, reasons, runs }
     const covered = this.covered.join(', and ')
-    if (reasons[0])
-      return { ...common, state: 'unknown', says: `cannot tell whether it is fixed: ${reasons[0].message}` }
+    const first = findSuspicion(reasons) ?? reasons[0]
+    if (first) return { ...common, state: 'unknown', says: `cannot tell whether it is fixed: ${first.message}` }
     if (doubt === undefined) return { ...common, state: 'fixed', says: `fixed: the code survives all ${covered}` }
     return { ...common, ...weighEvidence(finding, exact, { covered, doubt, lack: this.lack }) }
   }

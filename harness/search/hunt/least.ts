@@ -2,6 +2,7 @@
  * The least search, without which no hunt passes.
  *
  * - Each fault that the user has named must hit the system in a run with a verdict.
+ * - If the sweep has a level 0, each of its cases needs a verdict.
  * - The policy of the subject (`../policy/`) may ask for level 1 of the sweep.
  * - Otherwise, unless the user names faults, the usual ones must hit the system, as far as the hunt can inject them.
  *   The same holds with level 0, in the simulation, and where level 1 has no fault. A policy may also ask for both.
@@ -17,7 +18,7 @@ import type { RunResult } from '../../executor/executor.ts'
 import { faultNames } from '../../run/schedule/built-in.ts'
 import { findEffects } from '../../run/schedule/effects.ts'
 import { isCommand } from '../../run/schedule/overlap.ts'
-import type { SweepCoverage } from '../loop/levels.ts'
+import { type LevelCoverage, measureBreadth, type SweepCoverage } from '../loop/levels.ts'
 import type { Level } from '../sweep/agenda.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import type { ConfigurationSampler } from './configurations.ts'
@@ -25,8 +26,8 @@ import { buildHuntTopology, findPlannableFaults, hasPerformanceGoals, hasUserSch
 import type { Knowledge } from './knowledge.ts'
 import type { ChosenRun } from './scheduler.ts'
 
-/** Level 0 asks only that the usual faults hit the system. */
-export type HuntLevel = 0 | Level
+/** Level 0 also asks that the usual faults hit the system. */
+export type HuntLevel = Level
 
 /** Besides these, any one fault of the clocks is usual, and each command of the system's operator. */
 const USUAL_FAULTS = [faultNames.partition, faultNames.kill, faultNames.pause]
@@ -62,6 +63,8 @@ export interface LeastCoverage {
   /** The required faults that have hit the system, and the others. */
   readonly hit: readonly string[]
   readonly missing: readonly string[]
+  /** The cuts and kills of level 0. Undefined if the hunt has none. */
+  readonly breadth?: LevelCoverage | undefined
   /** Whether more runs would bring the hunt closer. */
   readonly isOpen: boolean
   /** Why the hunt cannot pass. */
@@ -123,13 +126,16 @@ export class LeastSearch {
     const missing = this.listMissing()
     const { faults, withoutFaults } = this.knowledge.hunt
     const leftOut = faults ? `only ${faults.join(', ') || 'runs without faults'}` : withoutFaults?.join(', ')
-    const missed = this.leastLevel === 1 ? (sweep?.levels[0]?.missed ?? 0) : 0
+    const breadth = measureBreadth(this.options.sweep)
+    const missed = (breadth?.missed ?? 0) + (this.leastLevel === 1 ? (sweep?.levels[0]?.missed ?? 0) : 0)
+    const doubts = level === 0 ? [] : this.doubtLevel(level, sweep)
     return {
       level,
       hit: this.listWanted().flatMap((want) => want.find((name) => this.hit.has(name)) ?? []),
       missing: missing.map(nameWant),
+      breadth,
       isOpen: this.isOpen || this.isSearching(level),
-      reasons: [...(level === 0 ? [] : this.doubtLevel(level, sweep)), ...this.doubtFaults(missing)],
+      reasons: [...(doubts[0] ? doubts : this.doubtBreadth(breadth)), ...this.doubtFaults(missing)],
       excuses: [
         ...(leftOut ? [{ name: 'left-out-faults', count: 1, detail: leftOut } as const] : []),
         ...(missed > 0 ? [{ name: 'missed-place', count: missed } as const] : []),
@@ -165,7 +171,9 @@ export class LeastSearch {
 
   private isSearching(level: HuntLevel): boolean {
     const { sweep, samples } = this.options
-    if (level === 0 || typeof samples === 'string') return false
+    if (typeof samples === 'string') return false
+    if (sweep.hasOpenCase((task) => task.level === 0)) return true
+    if (level === 0) return false
     return !samples.hasSampled || (sweep.calls.length > 0 && !sweep.hasEnded(level))
   }
 
@@ -241,6 +249,18 @@ export class LeastSearch {
       return undecided(`has ${pluralize(missed, 'fault')} that missed their place; ${see}`)
     const isVain = sweep.levels.slice(0, level).some((one) => one.undecided > one.done)
     return isVain ? undecided('was not searched: most of its faults missed their place or had no verdict') : []
+  }
+
+  private doubtBreadth(breadth: LevelCoverage | undefined): readonly Reason[] {
+    if (breadth === undefined) return []
+    if (this.isSearching(0))
+      return [{ code: 'search-incomplete', message: `level 0 was not searched to its end; ${adviseOnTime(0)}` }]
+    const { done, undecided, missed } = breadth
+    if (undecided === missed && missed <= done) return []
+    const what = undecided > missed ? 'without a verdict' : 'whose fault the system has not met'
+    const see = 'the page of the hunt shows which; mend that, or leave their faults out with --without-faults'
+    const message = `level 0 has ${pluralize(undecided - missed || missed, 'case')} ${what}; ${see}`
+    return [{ code: 'too-few-verdicts', message }]
   }
 
   private doubtFaults(missing: readonly Want[]): readonly Reason[] {

@@ -117,7 +117,7 @@ export const createChooser = (
   // With several workloads, there is always another option to try. Their first level is still due.
   const canEnd = policy.canEnd && variety.workloads.length === 1
   const shareOfSweep = (open: Level = 3): number =>
-    canEnd || level || (policy.canEnd && open === 1) ? policy.shareOfLevel(open, level) : policy.sweepShare
+    canEnd || level || (policy.canEnd && open <= 1) ? policy.shareOfLevel(open, level) : policy.sweepShare
   const fullRuns = { share: () => policy.roundShare, isUrgent: () => least.isUrgent }
   const strategies: Strategy[] = [
     {

@@ -13,8 +13,9 @@ import { describeOutcomes } from '../../judge/conclusions.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { type Attempt, toAttempt } from '../sweep/agenda.ts'
-import { describeLevels, describeSweep } from './levels.ts'
+import { describeLevel, describeLevels, describeSweep } from './levels.ts'
 import type { SearchSummary } from './search.ts'
+import { countSuspicions, type Suspicion } from './suspicions.ts'
 import { FunctionCoverage } from './unreached.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
@@ -42,6 +43,8 @@ export class Coverage {
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
   search: SearchSummary = { strategies: [], learned: [] }
+  /** The violations of branches that no run from the start has confirmed. */
+  suspicions: ReadonlySet<Suspicion> = new Set()
   /** How often runs on virtual time have started their cluster, and how often they have continued from a snapshot. */
   readonly starts = { boots: 0, restores: 0 }
   /** The runs without a verdict, by the code of their first reason. */
@@ -125,7 +128,7 @@ export class Coverage {
 const NO_ACTIVITY: Activity = { operations: 0, faults: {}, together: {}, situations: [], calls: [] }
 
 /** Formats the totals of a hunt in one line. */
-export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverage): string => {
+export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns, suspicions }: Coverage): string => {
   const simulatedS = runs.reduce((sum, run) => sum + (run.simulatedS ?? 0), 0)
   const aMinute = (runs.length / Math.max(1, tookMs)) * 60_000
   const rate = aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)
@@ -134,8 +137,9 @@ export const describeCounts = ({ runs, tookMs, earlierRuns, knownRuns }: Coverag
     simulatedS === 0
       ? ''
       : `, ${Math.round(simulatedS)} simulated seconds (${speed < 10 ? speed.toFixed(1) : Math.round(speed)} times real time)`
+  const outcomes = describeOutcomes(runs, countSuspicions(suspicions))
   return [
-    `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(runs)}`,
+    `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${outcomes}`,
     ...(earlierRuns > 0 ? [`${earlierRuns} more in earlier hunts of this build`] : []),
     ...(knownRuns > 0 ? [`${knownRuns} showed only known findings`] : []),
   ].join('; ')
@@ -164,7 +168,7 @@ export const describeLists = ({ lists }: Coverage, titles: readonly string[]): r
 /** Describes the coverage of the runs. */
 export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const { runs, situations, lastNew } = coverage
-  const { sweep, learned } = coverage.search
+  const { sweep, least, learned } = coverage.search
   const faults = sumCounts(runs.map((run) => run.faults))
   const pairs = sumCounts(runs.map((run) => run.together))
   const kinds = new Set([...situations].map(parseMessageKind))
@@ -183,9 +187,9 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
     ...describeStrategies(coverage),
     ...describeSnapshotProblems(coverage).map((line) => `  ${line}`),
-    ...(sweep
-      ? ['searched systematically:', ...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)]
-      : []),
+    ...((sweep ?? least?.breadth) ? ['searched systematically:'] : []),
+    ...(least?.breadth ? [`  ${describeLevel(least.breadth)}`] : []),
+    ...(sweep ? [...describeLevels(sweep.levels, sweep.scope), ...describeSweep(sweep.units)] : []),
     ...describeRuleCoverage(coverage.rules),
     ...describeLists(coverage, Object.values(LISTS)),
     ...describeAssertions(coverage),
@@ -278,6 +282,8 @@ export const coverageToJson = (coverage: Coverage): object => {
     earlierRuns: coverage.earlierRuns,
     knownRuns: coverage.knownRuns,
     ...(least && { least: { level: least.level, hit: least.hit, missing: least.missing, isMet: !least.reasons[0] } }),
+    ...(least?.breadth && { breadth: least.breadth }),
+    suspected: [...coverage.suspicions].map(({ seed, summary, replay }) => ({ seed, summary, replay })),
     ...(sweep && { systematic: sweep.units, levels: sweep.levels, scope: sweep.scope }),
     assertions: Object.fromEntries(assertions),
     functions: functions.toJson(),

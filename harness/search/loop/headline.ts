@@ -16,7 +16,8 @@ export const describeFaultsHit = ({ hit, missing }: LeastCoverage): readonly str
 const describeReach = ({ sweep, least }: SearchSummary): readonly string[] => {
   if (least === undefined) return []
   const faults = describeFaultsHit(least)
-  const levels = sweep ? [describeLevelReached(sweep.levels)] : []
+  const open = least.breadth?.waiting ? [least.breadth] : sweep?.levels
+  const levels = open ? [describeLevelReached(open)] : []
   if (least.level === 0) return faults[0] || levels[0] ? [...faults, ...levels] : ['no fault was required']
   return [levels[0] ?? `level ${least.level} has had no case`, ...faults]
 }

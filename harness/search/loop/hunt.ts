@@ -47,6 +47,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     coverage.addEarlier(chosen, result)
   }
   coverage.rules = search.tally.rules
+  coverage.suspicions = search.suspicions
   let violation: Violation | undefined
   const count = (chosen: ChosenRun, result: RunResult): void => {
     coverage.add(chosen, result, search.tookMs)

@@ -6,10 +6,16 @@ import { tally } from '../../../results/tally.ts'
 import { LEVELS, type Level, type SweepQueue, toGoalKey } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import type { Sweep } from '../sweep/sweep.ts'
+import type { SearchSummary } from './search.ts'
 
 export type { LevelCoverage, UnitCoverage }
 
-const LEVEL_NAMES = { 1: 'basic faults', 2: 'all single faults', 3: 'second faults' } as const
+const LEVEL_NAMES = {
+  0: 'each link and service',
+  1: 'basic faults',
+  2: 'all single faults',
+  3: 'second faults',
+} as const
 
 export interface SweepCoverage {
   readonly units: readonly UnitCoverage[]
@@ -25,17 +31,35 @@ export const measureSweep = (sweep: Sweep, lacksSamples = false): SweepCoverage 
   const tasks = sweep.agenda.list()
   let isComplete = !lacksSamples
   const levels = LEVELS.map((level) => {
-    const count = (state: string) => tasks.filter((task) => task.level === level && task.state === state).length
-    const [done, waiting, undecided] = [count('covered') + count('impossible'), count('waiting'), count('undecided')]
-    isComplete &&= waiting + undecided === 0
-    const leftMs = Math.round(estimateLeftMs(sweep, tasks, level, true) + estimateLeftMs(sweep, tasks, level, false))
-    const missed = tasks.filter((one) => one.level === level && one.state === 'undecided' && one.isSound).length
-    return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, missed, leftMs }
+    const measured = measureLevel(sweep, tasks, level)
+    isComplete &&= measured.isComplete
+    return { ...measured, isComplete }
   })
-  const units = measureUnits(tasks)
+  const units = measureUnits(tasks.filter(({ level }) => level > 0))
   // A search that has found no place for a fault has shown nothing.
   if (sweep.hasEnded() && units.every(({ unit }) => unit === 'set of calls')) return undefined
   return { units, levels, scope: describeScope(sweep, units) }
+}
+
+/** Undefined if level 0 has no case. It needs none of the faults that the later levels need. */
+export const measureBreadth = (sweep: Sweep): LevelCoverage | undefined => {
+  const tasks = sweep.agenda.list()
+  return tasks.some(({ level }) => level === 0) ? measureLevel(sweep, tasks, 0) : undefined
+}
+
+/** The levels that a hunt shows, with level 0 if it has one. */
+export const listLevels = ({ least, sweep }: SearchSummary): readonly LevelCoverage[] => [
+  ...(least?.breadth ? [least.breadth] : []),
+  ...(sweep?.levels ?? []),
+]
+
+const measureLevel = (sweep: Sweep, tasks: Tasks, level: Level): LevelCoverage => {
+  const count = (state: string) => tasks.filter((task) => task.level === level && task.state === state).length
+  const [done, waiting, undecided] = [count('covered') + count('impossible'), count('waiting'), count('undecided')]
+  const leftMs = Math.round(estimateLeftMs(sweep, tasks, level, true) + estimateLeftMs(sweep, tasks, level, false))
+  const missed = tasks.filter((one) => one.level === level && one.state === 'undecided' && one.isSound).length
+  const isComplete = waiting + undecided === 0
+  return { level, name: LEVEL_NAMES[level], isComplete, done, waiting, undecided, missed, leftMs }
 }
 
 /** Cases that share a run cost a fraction of the others, and come first. So each kind has its own pace. */

@@ -12,6 +12,7 @@ export const FULL_RUNS = 'fault'
 
 /** The title and the caption of each unit's table, in the order of the page. */
 const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>> = {
+  link: ['Links', 'Each row is a link that the calls use. It is cut while they go on.'],
   'kind of request': ['Requests', 'Each row is a request, and each column a way in which it fails.'],
   'crash state': [
     'Power failures',
@@ -26,7 +27,7 @@ const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>>
   'order of a call and a restart': ['Restarts during a call', 'The call of the row is held while a service restarts.'],
   'kind of sync': ['Slow syncs', 'Each row is a sync that a request waits for.'],
   'changed file': ['File changes', 'Each row is a file that a call changes.'],
-  service: ['Services', 'Each row is a service that restarts.'],
+  service: ['Services', 'Each row is a service that is killed or restarts.'],
   [FULL_RUNS]: [
     'Faults in full runs',
     'Each column is a workload. A run counts for every fault that took effect in it; its finding names those it needs.',

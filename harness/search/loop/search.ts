@@ -30,6 +30,7 @@ import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { MapCase } from '../sweep/agenda.ts'
 import { ExcusedRuns } from './excused-runs.ts'
 import type { SweepCoverage } from './levels.ts'
+import { describeFailedConfirmation, describeSuspicion, type Suspicion, toReason, toSuspicion } from './suspicions.ts'
 
 /** Plans the runs of a search: see `../hunt/strategies.ts`. */
 export interface RunChooser {
@@ -69,6 +70,8 @@ export interface SearchOptions {
    * minimizer, which decides no verdict, it is enough that the finding might explain it.
    */
   readonly excuse?: ((violation: Violation, role?: 'candidate') => Promise<boolean>) | undefined
+  /** Called when the first branch with some anomaly is about to be confirmed. */
+  readonly onSuspicion?: (() => void) | undefined
   readonly printLine: PrintLine
   readonly signal: AbortSignal
 }
@@ -125,8 +128,10 @@ export class Search {
   /** Counts all but the small runs. Those are many, and must not outvote the others. */
   private readonly fullRuns = new OutcomeTally()
   private readonly begunMs = monotonicMs()
-  /** A violation that no replay has confirmed or refuted. */
-  private doubt: Reason | undefined
+  /** The violations of branches that wait for their replay, and those that it has neither confirmed nor refuted. */
+  readonly suspicions = new Set<Suspicion>()
+  /** A known bug may show in hundreds of branches, so each anomaly is announced once. */
+  private readonly announced = new Set<string>()
   private started = 0
   private errors = 0
   private isStopped = false
@@ -178,9 +183,9 @@ export class Search {
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`, 'step')
     const mayBranch = strategy !== undefined && backends[run.backend].recordsEvents
-    const result = await this.excuse(
-      await (isSmall || mayBranch ? this.executeBranch(chosen) : executor.run(toFreshJob(run), signal)),
-    )
+    const result = await (isSmall || mayBranch
+      ? this.executeBranch(chosen)
+      : this.excuse(await executor.run(toFreshJob(run), signal)))
     const { verdict } = result
     this.hasLostRun ||= hasReason(verdict, 'not-run')
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
@@ -215,7 +220,7 @@ export class Search {
 
   private listOwnReasons(): readonly Reason[] {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    return [...interruption, ...(this.doubt ? [this.doubt] : [])]
+    return [...interruption, ...this.suspicions.values().take(1).map(toReason)]
   }
 
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
@@ -225,39 +230,51 @@ export class Search {
   }
 
   /** A branch may continue from a snapshot. A violation or an error counts only if a run from the start has it too. */
-  private async executeBranch({
-    run,
-    isSmall = false,
-    isLoneReplica,
-    listParts,
-    isRepeat,
-  }: ChosenRun): Promise<RunResult> {
-    const { executor, printLine, signal } = this.options
+  private async executeBranch(chosen: ChosenRun): Promise<RunResult> {
+    const { run, isSmall = false, isLoneReplica } = chosen
+    const { executor, printLine, onSuspicion, signal } = this.options
     const branched = await executor.run(toBranchJob(run, isSmall), signal)
     if (isLoneReplica && mayLackPeer(run, branched)) return dismiss(branched)
+    const { outcome, anomalies } = branched.verdict
+    const isFromStart = !isSmall && branched.cost?.restores === 0
+    if (isFromStart || !['violation', 'error'].includes(outcome)) return this.excuse(branched)
+    const suspicion = toSuspicion(run.seed, branched)
+    if (outcome === 'error') return this.confirm(chosen, branched, suspicion)
+    this.suspicions.add(suspicion)
+    const anomaly = `${anomalies[0]?.checker} ${anomalies[0]?.type}`
+    const isNew = !this.announced.has(anomaly)
+    this.announced.add(anomaly)
+    if (isNew) {
+      printLine(describeSuspicion(suspicion))
+      onSuspicion?.()
+    }
+    const result = await this.confirm(chosen, branched, suspicion)
+    if (suspicion.doubt !== undefined) printLine(describeSuspicion(suspicion))
+    else this.suspicions.delete(suspicion)
+    if (isNew && suspicion.doubt === undefined) printLine(`the suspected violation ${describeSettlement(result)}`)
+    return result
+  }
+
+  /** Returns the result that counts in place of the branch's. Notes in the suspicion if the question stays open. */
+  private async confirm(chosen: ChosenRun, branched: RunResult, suspicion: Suspicion): Promise<RunResult> {
+    const { run, isSmall, listParts, isRepeat } = chosen
+    const { executor, signal } = this.options
     // A packed run may have several causes, and its parts tell them apart.
     const result = listParts ? branched : await this.excuse(branched)
-    const isFromStart = !isSmall && result.cost?.restores === 0
-    if (isFromStart || !['violation', 'error'].includes(result.verdict.outcome)) return result
-    if (!listParts && (await isRepeat?.(result))) return result
+    if (result.isKnown || (!listParts && (await isRepeat?.(result)))) return result
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const part = await this.findViolatingPart(listParts?.(result) ?? [])
     const replay = part ?? (await executor.run(toFreshJob(run), signal))
     const recorded = { ...replay, ...omitUndefined({ recording: result.recording, cost: addStarts(replay, result) }) }
-    if (result.verdict.valid === false && replay.verdict.valid !== false) {
-      const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
-      printLine(message)
-      // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
-      const isExcused = isSmall && replay.verdict.outcome === 'valid' && result.cost?.restores !== 0
-      if (isExcused) {
-        const used = { name: 'unconfirmed-branch', count: 1, detail: describeResult(result) } as const
-        // In the verdict, the excuse also counts for the hunts that reuse this run.
-        return { ...recorded, verdict: { ...replay.verdict, excuses: [...(replay.verdict.excuses ?? []), used] } }
-      }
-      this.doubt ??= { code: 'too-few-verdicts', message }
-      return { ...recorded, isDoubted: true }
+    if (result.verdict.valid !== false || replay.verdict.valid === false) return this.excuse(recorded)
+    // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
+    if (isSmall && replay.verdict.outcome === 'valid' && result.cost?.restores !== 0) {
+      const used = { name: 'unconfirmed-branch', count: 1, detail: describeResult(result) } as const
+      // In the verdict, the excuse also counts for the hunts that reuse this run.
+      return { ...recorded, verdict: { ...replay.verdict, excuses: [...(replay.verdict.excuses ?? []), used] } }
     }
-    return recorded
+    suspicion.doubt = describeFailedConfirmation(replay)
+    return { ...recorded, isDoubted: true }
   }
 
   private excuse(result: RunResult): Promise<RunResult> {
@@ -287,4 +304,9 @@ const describeOutcome = (result: RunResult): string => {
   const { outcome, anomalies } = result.verdict
   const why = outcome === 'valid' ? '' : ` (${anomalies[0]?.type ?? describeResult(result)})`
   return `${outcome}${why} after ${Math.round(result.tookMs / 1000)} s`
+}
+
+const describeSettlement = ({ verdict, isKnown }: RunResult): string => {
+  if (isKnown) return 'is a known finding'
+  return verdict.valid === false ? 'is confirmed' : 'came from its snapshot: a run from the start is valid'
 }

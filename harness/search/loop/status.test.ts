@@ -10,7 +10,7 @@ const describeRest = (levels: readonly Partial<LevelCoverage>[], options: Partia
   const sweep = { levels: all } as unknown as SweepCoverage
   return new HuntStatus({
     chooser: { summarize: () => ({ strategies: [], learned: [], sweep }) },
-    coverage: { runs: Array.from({ length: 10 }, () => ({}) as RunSummary), tookMs: 20_000 },
+    coverage: { runs: Array.from({ length: 10 }, () => ({}) as RunSummary), tookMs: 20_000, suspicions: new Set() },
     budgetMs: HOUR_MS,
     maxRuns: Infinity,
     level: undefined,

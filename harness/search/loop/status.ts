@@ -6,15 +6,16 @@ import { describeRun } from '../../executor/executor.ts'
 import type { HuntLevel, LeastCoverage } from '../hunt/least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { Coverage } from './coverage.ts'
-import { describeOpenLevel, formatEffort, type LevelCoverage } from './levels.ts'
+import { describeOpenLevel, formatEffort, type LevelCoverage, listLevels } from './levels.ts'
 import type { RunChooser, SearchOptions } from './search.ts'
+import { countSuspicions } from './suspicions.ts'
 
 /** Counting the cases of all levels takes some time, ms. */
 const RECOUNT_MS = 1000
 
 export interface StatusOptions extends Pick<SearchOptions, 'budgetMs' | 'maxRuns'> {
   readonly chooser: Pick<RunChooser, 'summarize'>
-  readonly coverage: Pick<Coverage, 'runs' | 'tookMs'>
+  readonly coverage: Pick<Coverage, 'runs' | 'tookMs' | 'suspicions'>
   /** The level with which the hunt ends. */
   readonly level: HuntLevel | undefined
   readonly isBudgetOpen: boolean
@@ -35,13 +36,13 @@ export class HuntStatus {
   describeRest(): readonly string[] {
     const { chooser, budgetMs, isBudgetOpen } = this.options
     if (monotonicMs() - this.countedMs >= RECOUNT_MS) {
-      const { sweep, least } = chooser.summarize()
-      this.levels = sweep?.levels ?? []
-      this.least = least
+      const summary = chooser.summarize()
+      this.levels = listLevels(summary)
+      this.least = summary.least
       this.countedMs = monotonicMs()
     }
     const { least } = this
-    const levels = this.levels.slice(0, this.options.level)
+    const levels = this.levels.filter(({ level }) => level <= (this.options.level ?? Infinity))
     const isOverrun = isBudgetOpen && least?.isOpen === true
     const budgetLeftMs = isOverrun ? Infinity : Math.max(0, budgetMs - (monotonicMs() - this.begunMs))
     const [workMs, scope] = this.estimateWork(levels)
@@ -67,10 +68,11 @@ export class HuntStatus {
 
   describe(): string {
     const { chosen } = this
-    const { runs } = this.options.coverage
+    const { runs, suspicions } = this.options.coverage
     const violations = runs.filter(({ outcome }) => outcome === 'violation').length
     return [
       `${pluralize(runs.length, 'run')}${violations === 0 ? '' : `, ${pluralize(violations, 'violation')}`}`,
+      ...countSuspicions(suspicions),
       ...this.describeRest(),
       ...(chosen ? [`trying ${chosen.title ?? describeRun(chosen.run)}`] : []),
     ].join('; ')

@@ -34,6 +34,8 @@ interface Choices {
   shareOfLevel(open: Level, asked: Level | 0 | undefined): number
   /** Whether the sweep can try everything, so that a hunt can end. */
   readonly canEnd: boolean
+  /** Whether it begins with a cut of each link and a kill of each service (`../sweep/breadth.ts`). */
+  readonly hasLevelZero: boolean
   /** Whether the first round waits, as if there had already been one. */
   readonly areRoundsLate: boolean
   /** Whether races among the user's own threads get many runs. */

@@ -9,6 +9,8 @@ export const program: Kind = ({ spec }) =>
     keepsSpeed: true,
     // So nothing else is worth a run before its crash states.
     shareOfLevel: (open, asked) => (open === 1 && asked !== 0 ? Infinity : LEVEL_SHARES[open]),
+    // Its rounds begin at once, and cut and kill under load.
+    hasLevelZero: false,
     areRoundsLate: false,
     mayBeStateless: true,
     // A split brain is visible only with clients on both sides, and a program gets too few runs to rely on luck.

@@ -24,6 +24,8 @@ export const replicas: Kind = (subject) =>
     sweepShare: 2,
     roundShare: 8,
     canEnd: false,
+    // Their first rounds cut and kill under load, and aim at the leader.
+    hasLevelZero: false,
     areRoundsLate: false,
     seeksDataRaces: false,
     seeksFailovers: true,

@@ -25,6 +25,7 @@ export const visit: Kind = ({ workload }) =>
     leastLevel: 1,
     needsUsualFaults: false,
     hasFullRuns: false,
+    hasLevelZero: false,
     needsValidSample: true,
     keepsPlainKills: true,
     listCallSets: listVisitSets,

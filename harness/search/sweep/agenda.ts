@@ -6,8 +6,9 @@ import type { FaultPoint } from '../../plugin/recording.ts'
 import { findLeast } from '../hunt/find-least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 
+/** The levels with faults at recorded places. Level 0 comes before them (`breadth.ts`). */
 export const LEVELS = [1, 2, 3] as const
-export type Level = (typeof LEVELS)[number]
+export type Level = 0 | (typeof LEVELS)[number]
 
 /** What a run covers, if its fault takes effect. */
 export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way' | 'label'>
@@ -80,7 +81,7 @@ export class SweepQueue {
 
   /** The lowest level that has a waiting task. */
   get level(): Level | undefined {
-    return LEVELS.find((level) => [...this.waiting].some((task) => task.level === level))
+    return ([0, ...LEVELS] as const).find((level) => [...this.waiting].some((task) => task.level === level))
   }
 
   /** @param key tasks with the same key do the same. Only the best one runs */

@@ -213,6 +213,21 @@ test('a violation marks only the script that has shown it alone as broken', () =
   expect(agenda.listCases().map(({ mark }) => mark)).toEqual(['untried', 'broken'])
 })
 
+test('a crash makes the script in which it happened the first suspect', () => {
+  const { agenda, run, learn, listParts } = packTwo()
+  const violation = {
+    run,
+    verdict: { outcome: 'violation', anomalies: [{ ops: [], time: 10.4e9 }] },
+    activity: { calls: [], mainStartNs: 10e9 },
+    executed: { episodes: [], executed: [] },
+    recording: record([USUAL, USUAL]),
+  } as unknown as RunResult
+  // Two scripts alone, and then the whole run.
+  expect(listParts!(violation)).toHaveLength(3)
+  void learn!(violation)
+  expect(agenda.listCases().map(({ mark }) => mark)).toEqual(['broken', 'broken'])
+})
+
 test('after a run without a verdict, each script runs alone', () => {
   const { agenda, packer, finish } = packTwo()
   void finish([USUAL, USUAL], 'unknown')

@@ -13,7 +13,7 @@ import type { FaultPoint, RecordedMark, Recording, Timed } from '../../plugin/re
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { toTimeline } from '../minimize/timeline.ts'
-import { findViolation } from '../minimize/violation.ts'
+import { findCrashTime, findViolation } from '../minimize/violation.ts'
 import type { SweepQueue, Task } from './agenda.ts'
 import { findEndOfFaults, isLastCallUnsent, REACTION_S, type Script, toSchedule } from './script.ts'
 
@@ -181,13 +181,14 @@ const hasSameLoad = ({ script, probed }: PackedScript, seen: Recording): boolean
   return !script.calls.some(({ f }) => measureSuccess(seen, f) < MIN_BUSY_SUCCESS * measureSuccess(probed, f))
 }
 
-/** The positions of the scripts with calls of the proof, and that of the last one reached. */
+/** The positions of the scripts with a crash or with calls of the proof, and that of the last one reached. */
 const findSuspects = (result: RunResult): readonly number[] => {
   const found = findViolation(result)
   if (found === undefined || result.recording === undefined) return []
   const starts = listStarts(result.recording)
   const proving = found.calls.filter(({ index }) => found.anomaly.ops?.includes(index))
-  const suspects = [...proving.map(({ at }) => starts.findLastIndex((start) => start <= at)), starts.length - 1]
+  const times = [findCrashTime(found) ?? [], proving.map(({ at }) => at), Infinity].flat()
+  const suspects = times.map((at) => starts.findLastIndex((start, nth) => start <= at || nth === 0))
   return [...new Set(suspects)].slice(-MAX_SUSPECTS)
 }
 
@@ -218,7 +219,7 @@ export class Packer {
     if (isBusy && agenda.has(mayFollow(first.level))) return undefined
     const tasks = [first]
     const takeAt = (level: number) => agenda.take(mayFollow(level, isBusy))
-    const limit = isBusy ? BUSY_LIMIT : LIMITS[first.level]
+    const limit = isBusy || first.level === 0 ? BUSY_LIMIT : LIMITS[first.level]
     for (let lengthS = 0; tasks.length < limit.scripts && lengthS < limit.lengthS;) {
       const looksAhead = first.level === 1 && tasks.length % SCRIPTS_PER_LOOK_AHEAD === 0
       const task = (looksAhead && takeAt(2)) || takeAt(first.level)
@@ -284,8 +285,8 @@ export class Packer {
       const isReached = nth === 0 || nth < starts.length
       const seen = isReached && isClean && cutRecording(recording!, starts[nth]!, starts[nth + 1])
       const isEffective = episodes.every((one) => activity?.effectiveEpisodes?.includes(one))
-      // Nothing has come before the first script.
-      const hasHit = seen && (nth === 0 ? isEffective : this.review(packed, seen, isEffective))
+      // Nothing has come before the first script, and a fault of level 0 has no place that it could miss.
+      const hasHit = seen && (nth === 0 || task.level === 0 ? isEffective : this.review(packed, seen, isEffective))
       if (hasHit && !isLastCallUnsent(packed.script, seen)) {
         this.agenda.noteResult(task, result)
         this.agenda.finish(task)

@@ -259,7 +259,7 @@ test('of two tasks with the same goal, the one that can share its run stays, wha
 })
 
 test('each of two runners gets the branches of the configuration that it has started', () => {
-  const sweep = new Sweep(new Knowledge(hunt, catalog))
+  const sweep = new Sweep(new Knowledge({ ...hunt, withoutFaults: ['partition', 'kill'] }, catalog))
   const samples = ['2', '3'].map((stages) => drawRun({ ...hunt, options: { stages } }, 1, catalog))
   for (const sample of samples) sweep.explore(sample, record(sample), true)
   const chosen = [0, 1, 1, 0, 1].map((runner) => {

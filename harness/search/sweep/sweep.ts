@@ -11,6 +11,7 @@ import type { Recording } from '../../plugin/recording.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type ChosenRun, measureWork } from '../hunt/scheduler.ts'
 import { type Level, type Priorities, SweepQueue, type Task } from './agenda.ts'
+import { addBreadth } from './breadth.ts'
 import { Explorer, type ExplorerOptions } from './explorer.ts'
 
 const MAX_CONFIGURATIONS = 12
@@ -40,8 +41,8 @@ export class Sweep {
   readonly calls: string[] = []
   readonly searchedCalls = new Set<string>()
   /** For each level, the time of the tasks that can share a run, and of the others. */
-  readonly tookMs = { packed: { 1: 0, 2: 0, 3: 0 }, alone: { 1: 0, 2: 0, 3: 0 } }
-  private readonly work = { 1: 0, 2: 0, 3: 0 }
+  readonly tookMs = { packed: { 0: 0, 1: 0, 2: 0, 3: 0 }, alone: { 0: 0, 1: 0, 2: 0, 3: 0 } }
+  private readonly work = { 0: 0, 1: 0, 2: 0, 3: 0 }
   private readonly running = new Set<Task>()
 
   constructor(
@@ -69,6 +70,7 @@ export class Sweep {
     const { knowledge, agenda, faults, configurations, searchedCalls } = this
     const name = nameConfiguration(sample)
     const nth = configurations.size
+    if (isBasic && !sets && knowledge.policy.hasLevelZero) addBreadth({ sample, recording, knowledge, agenda, nth })
     if (faults.length === 0 || configurations.has(name) || (nth >= MAX_CONFIGURATIONS && !isBasic)) return
     const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets }
     if (!new Explorer({ ...options, level: isBasic ? 1 : 2 }).begin()) return
@@ -88,9 +90,9 @@ export class Sweep {
   /** Returns the likeliest run, or says why there is none now. The runs under way may still add some. */
   next(): ChosenRun | string {
     if (!backends[this.knowledge.hunt.backend].recordsEvents) return 'it needs virtual time'
-    if (this.faults.length === 0) return 'it needs the fault request, syscall or lose-unsynced'
     const preferred = this.started.size > 1 ? this.started.get(this.freeRunner) : undefined
     const task = this.agenda.takeNext(preferred, this.mayLookAhead())
+    if (task === undefined && this.faults.length === 0) return 'it needs the fault request, syscall or lose-unsynced'
     if (task === undefined) return 'no sample has shown an untried request or sync so far'
     const chosen = task.start()
     this.running.add(task)
