@@ -4,12 +4,15 @@
  */
 
 import { parameterNames } from '../../results/contracts/run-parameters.ts'
+import { isQuick } from '../backends/index.ts'
 import { recordHunt } from '../commands/ci/hunt-case.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
 import { describeHuntReport, executeHunt, type HuntReport } from '../commands/hunt.ts'
 import { minimizedRunToJson } from '../commands/minimized.ts'
+import { formatBriefly } from '../judge/report.ts'
 import type { HuntLevel } from '../search/hunt/least.ts'
 import { coverageToJson } from '../search/loop/coverage.ts'
+import type { Violation } from '../search/minimize/violation.ts'
 import { defineCommand, printJson, printText, splitLists } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import {
@@ -54,7 +57,8 @@ const options = {
     type: 'integer',
     min: 0,
     max: 3,
-    summary: 'end with this level: 0 each usual fault once, 1 basic faults, 2 all single faults, 3 second faults',
+    summary:
+      'end with this level: 0 each link, service and usual fault, 1 basic faults, 2 all single faults, 3 second faults',
     group: 'search',
   },
   'without-faults': {
@@ -111,7 +115,12 @@ export const huntCommand = defineCommand({
       withoutFaults: splitLists(args['without-faults']),
     }
     const context = createContext(args, resolveStore(args), signal)
-    const hunted = await executeHunt(request, context).finally(() => context.progress.stop())
+    // Unless it is simulated, minimizing takes longer than many hunts, and must not keep the violation waiting.
+    const onMinimize = ({ run, result: { report } }: Violation): void => {
+      if (report?.screen && !isQuick(run.backend) && request.shrinkRuns !== 0)
+        context.progress.printText(formatBriefly(report))
+    }
+    const hunted = await executeHunt(request, { ...context, onMinimize }).finally(() => context.progress.stop())
     await junit?.write([recordHunt(request, hunted)])
     if (args.json) printDocument(hunted)
     else printText(describeHuntReport(hunted, !args.verbose))

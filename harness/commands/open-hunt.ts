@@ -29,6 +29,7 @@ import { hideOptions } from '../run/secret-options.ts'
 import type { PlannedFinding } from '../search/guard/check.ts'
 import { KnownFindings } from '../search/guard/known.ts'
 import { drawRun, type Hunt, hasUserSchedule } from '../search/hunt/draw.ts'
+import { Knowledge } from '../search/hunt/knowledge.ts'
 import type { HuntLevel } from '../search/hunt/least.ts'
 import { createChooser } from '../search/hunt/strategies.ts'
 import { findAbilities } from '../search/loop/abilities.ts'
@@ -119,6 +120,7 @@ export const withHunt = async <T>(
       return withHunt({ ...request, parameters: { ...request.parameters, backend: trial.fallback } }, context, use)
     }
     for (const remark of found.remarks) printLine(remark)
+    const knowledge = new Knowledge(hunt, catalog)
     return use({
       ...execution,
       hunt,
@@ -145,6 +147,7 @@ export const withHunt = async <T>(
           limitMs,
           maxRuns: request.shrinkRuns,
           effort,
+          mayPlace: knowledge.policy.hasLevelZero ? (fault) => knowledge.mayPlace(fault) : undefined,
           similarRuns: generateSmallerRuns(hunt, violation.run, catalog),
           findings: keep && resolve(keep),
           hunted: hunt.faults

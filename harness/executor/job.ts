@@ -1,7 +1,7 @@
 /** A job is a run to execute, and its purpose. It is plain data, and may cross processes and machines. */
 import type { RunRecord, RunSpec } from '../../results/contracts/run.ts'
 import type { RunControls } from '../backends/controls.ts'
-import { isQuick } from '../backends/index.ts'
+import { backends, isQuick } from '../backends/index.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 
 export type Job = TestJob | ReplayJob | RetimedJob | SearchJob | BranchJob | CoverageJob
@@ -87,6 +87,10 @@ export const makeSearchJob = (spec: RunSpec): SearchJob => ({
   spec,
   keep: isQuick(spec.backend) ? 'never' : 'unless-valid',
 })
+
+/** A variant of a hunt's run. On virtual time it is a branch, and so continues from the hunt's snapshot. */
+export const makeVariantJob = (spec: RunSpec): SearchJob | BranchJob =>
+  backends[spec.backend].recordsEvents ? { ...makeSearchJob(spec), kind: 'branch' } : makeSearchJob(spec)
 
 /** @param isSmall whether it is one of so many that none may write files */
 export const toBranchJob = (run: RunRecord, isSmall: boolean): BranchJob => ({

@@ -62,6 +62,13 @@ export class Progress {
     process.stderr.write(`${at}  ${this.terminal ? foldLine(text, TIME_COLUMNS).join('\n') : text}\n`)
   }
 
+  /** Prints lines that have a layout of their own, such as a report. */
+  printText(text: string): void {
+    if (this.quiet === 'quiet') return
+    this.eraseStatus()
+    process.stderr.write(`\n${text}\n\n`)
+  }
+
   /** Shows the status of a run until `stop`. */
   start(): void {
     this.counts = { ok: 0, fail: 0, info: 0 }

@@ -16,7 +16,7 @@ import { countRunsNeeded, type ViolationCount } from '../../../results/sequentia
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
-import { makeSearchJob } from '../../executor/job.ts'
+import { makeVariantJob } from '../../executor/job.ts'
 import { measureReproduction } from '../../executor/reproduction.ts'
 import { withExcuses } from '../../judge/record.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
@@ -80,7 +80,7 @@ export const measureVariants = async (
     executor: { backlog: (backend) => executor.backlog(backend), run: execute },
     jobs: generateVariants({ ...run, lenientFaults: true }, catalog)
       .take(tries)
-      .map((variant) => ({ ...makeSearchJob(variant), keep: 'never' })),
+      .map((variant) => ({ ...makeVariantJob(variant), keep: 'never' })),
     isEnough: () => count.violations >= violations || hasFailed || isOver(started),
     signal,
   })

@@ -12,10 +12,11 @@ import { backends, isQuick } from '../../backends/index.ts'
 import { requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, describeRun, type Executor, type RunResult } from '../../executor/executor.ts'
-import { type Job, makeSearchJob } from '../../executor/job.ts'
+import { type Job, makeSearchJob, makeVariantJob } from '../../executor/job.ts'
 import { measureReproduction, reproduces } from '../../executor/reproduction.ts'
 import { Experiments } from '../../experiments/experiments.ts'
 import { findPassingLog } from '../../experiments/neighbours.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import type { PrintLine } from '../../run/progress.ts'
 import { measureVariants } from '../guard/evidence.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'
@@ -26,6 +27,7 @@ import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
 import { type Finding, type StoreOptions, storeFinding } from './finding.ts'
 import { minimizeHastily } from './hasty.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
+import { listAimedRuns } from './one-place.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { simulationStrategy } from './simulation-passes.ts'
@@ -43,6 +45,8 @@ export interface MinimizeOptions extends StoreOptions {
   readonly maxRuns?: number | undefined
   /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
   readonly similarRuns?: Iterable<RunRecord> | undefined
+  /** Whether a fault at one request may take the place of a cut link or a killed service. Default: none may. */
+  readonly mayPlace?: ((fault: string) => boolean) | undefined
   /** Keeps a new bug from shrinking into a known one. */
   readonly excuse?: SearchOptions['excuse']
   readonly printLine: PrintLine
@@ -76,8 +80,8 @@ const MIN_MEASURING = { ms: 60_000, runs: 12 }
  * @throws StoreError, EnvironmentError if storing fails
  */
 export const minimize = async (found: Violation, options: MinimizeOptions): Promise<MinimizedFinding> => {
-  const { executor, catalog, maxRuns, similarRuns, printLine, signal } = options
-  const { isDeterministic, dependsOnMachine } = backends[found.run.backend]
+  const { executor, catalog, maxRuns, similarRuns, mayPlace, printLine, signal } = options
+  const { isDeterministic, dependsOnMachine, recordsEvents } = backends[found.run.backend]
   const isCheap = isQuick(found.run.backend)
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   if (maxRuns === 0 && dependsOnMachine) {
@@ -89,6 +93,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
   const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
   const slowStrategy = isDeterministic ? exactStrategy : realTimeStrategy
+  const aiming = recordsEvents && mayPlace && { catalog, mayPlace, record: candidates.record }
   const strategy = isCheap ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
   const start = (violation: Violation, until: number) =>
@@ -96,6 +101,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
       system,
       faults: catalog.faults,
       candidates,
+      aim: aiming ? (small) => listAimedRuns(small, aiming) : undefined,
       now,
       until,
     })
@@ -226,7 +232,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
       for (const run of runs)
         yield isQuick(run.backend)
           ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
-          : makeSearchJob(run)
+          : makeVariantJob(run)
     }
     await measureReproduction({
       executor: {
@@ -263,6 +269,9 @@ export class ExecutorCandidateRunner implements CandidateRunner {
       (spec) => this.run({ kind: 'replay', spec, keep: 'always', withoutReport: true }, this.options.signal),
     )
   }
+
+  readonly record = async (spec: RunRecord): Promise<Recording | undefined> =>
+    (await this.run({ kind: 'branch', spec, keep: 'never' }, this.options.signal)).recording
 
   isPossible(run: RunRecord): boolean {
     return hasValidSchedule(run, this.options.catalog)

@@ -50,6 +50,8 @@ export interface MinimizerOptions {
   /** Absent: no fault narrows its plans. */
   readonly faults?: ReadonlyMap<string, Fault>
   readonly candidates: CandidateRunner
+  /** Returns variants in which the fault acts at one place, once the run is small enough (`one-place.ts`). */
+  readonly aim?: ((found: Violation) => Promise<readonly RunRecord[] | undefined>) | undefined
   /** Returns the current time, ms. No run starts once it has passed `until`. */
   readonly now: () => number
   readonly until: number
@@ -72,6 +74,7 @@ export class Minimizer {
   private until: number
   private readonly candidateMs: number
   private failed: RunRecord[] = []
+  private hasAimed = false
 
   constructor(
     readonly first: Violation,
@@ -87,7 +90,10 @@ export class Minimizer {
 
   /** Runs all passes, and returns the smallest run with the same anomaly. */
   async run(): Promise<Violation> {
-    for (const pass of this.strategy.passes) if (!this.isOver()) await pass(this)
+    for (const pass of this.strategy.passes) {
+      if (!this.isOver()) await pass(this)
+      if (!this.isOver()) await this.aimFault()
+    }
     return this.best
   }
 
@@ -102,6 +108,14 @@ export class Minimizer {
     this.until = Math.min(until, now + (until - now) * share)
     await pass(this)
     this.until = until
+  }
+
+  /** Replaces a fault that lasts by one at a single place, if that shows the anomaly too. */
+  private async aimFault(): Promise<void> {
+    const aimed = this.hasAimed ? undefined : await this.options.aim?.(this.best)
+    if (aimed === undefined) return
+    this.hasAimed = true
+    this.best = (await this.find(aimed)) ?? this.best
   }
 
   /** Allows candidates that did not reproduce the anomaly to run again. */

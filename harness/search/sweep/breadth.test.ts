@@ -42,7 +42,9 @@ test.each([
   [{ faults: ['kill'] }, 'kill'],
 ])('with %j, level 0 has only the fault %s', async (given, fault) => {
   const { faults } = await play(given)
-  expect(faults.filter((one) => /^(kill|partition)/.test(one))).toEqual(LEVEL_ZERO.filter((one) => one.startsWith(fault)))
+  expect(faults.filter((one) => /^(kill|partition)/.test(one))).toEqual(
+    LEVEL_ZERO.filter((one) => one.startsWith(fault)),
+  )
 })
 
 test('a hunt that ends within level 0 does not pass', async () => {
@@ -51,7 +53,8 @@ test('a hunt that ends within level 0 does not pass', async () => {
 })
 
 test('a cut without a verdict keeps a hunt from passing', async () => {
-  const doubt = ({ schedule }: RunRecord) => !!schedule.calls && schedule.episodes[0]?.fault === 'partition' && 'vacuous'
+  const doubt = ({ schedule }: RunRecord) =>
+    !!schedule.calls && schedule.episodes[0]?.fault === 'partition' && 'vacuous'
   const { summary } = await play({ faults: ['partition', 'kill'] }, { doubt })
   expect(summary.reasons[0]?.message).toMatch(/^level 0 has 1 case without a verdict/)
 })
