@@ -227,6 +227,16 @@ export interface FaultPlans {
     readonly nth?: number
     readonly times?: number
   }
+  /** Delivers the start of the request, and closes or resets its connection. */
+  readonly 'request:cut': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+    readonly place?: 'first-byte' | 'head' | 'middle' | 'letter' | 'last-byte'
+    readonly by?: 'close' | 'reset'
+    readonly pauseMs?: number
+  }
   /** Holds the answer until the episode ends. */
   readonly 'request:delay-answer': {
     readonly from?: string
@@ -262,6 +272,12 @@ export interface FaultPlans {
   readonly 'request:lose': FaultPlans['request:cut-answer']
   /** Drops the answer, and leaves the sender waiting for ever. */
   readonly 'request:silence': FaultPlans['request:delay-answer']
+  /** Delivers all messages in slices, or several in one read. */
+  readonly 'request:slice': {
+    readonly from?: string
+    readonly to?: string
+    readonly way?: 'first-byte' | 'head' | 'middle' | 'letter' | 'last-byte' | 'joined' | 'everywhere' | 'in-turn'
+  }
   /** Stops the sender gracefully (SIGTERM) while it waits for the answer. */
   readonly 'request:stop': FaultPlans['request:delay-answer']
   /** Resets TCP connections. */

@@ -8,6 +8,7 @@ import {
   listEndpoints,
   type RequestTrap,
 } from '../../../harness/index.ts'
+import cut from './cut.ts'
 import error from './error.ts'
 import kill from './kill.ts'
 import {
@@ -23,6 +24,7 @@ import {
   trapRequest,
 } from './requests.ts'
 import silence from './silence.ts'
+import slice from './slice.ts'
 import stop from './stop.ts'
 
 /** Defines a fault that only sets a trap. `say` describes its effect on a request. */
@@ -150,6 +152,7 @@ export default {
   summary: 'acts at one chosen request; only on virtual time',
   kinds: {
     'cut-answer': { ...cutAnswer, plan: planRequestOfNode },
+    cut,
     'delay-answer': delayAnswer,
     delay,
     error,
@@ -158,6 +161,7 @@ export default {
     'lose-answer': loseAnswer,
     lose,
     silence,
+    slice,
     stop,
   },
 } satisfies FaultFamily

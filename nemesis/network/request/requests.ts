@@ -64,7 +64,7 @@ export type RequestPlan = z.infer<typeof requestSchema> & { readonly times?: num
 /** The request that the fault has hit, or null; and how often it has acted, if it was to act several times. */
 export type Hit = { readonly hit: SentRequest | null; readonly times?: number }
 
-const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
+export const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
   name === undefined ? [...members.map((member) => member.name), CLIENTS] : expandNames([name], members)
 
 /** Waits for the request of a plan, and acts on it or on its answer. */

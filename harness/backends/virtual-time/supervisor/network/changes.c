@@ -87,9 +87,9 @@ ANSWER(cut_message) {
       bool is_whole = packet->next || !is_within_message(&connection->dialogue.frames[i]);
       out->is_early = in.may_wait && !is_whole;
       if (out->is_early) return;
-      out->size = message.size;
-      out->head = measure_http_head(message);
-      out->kept = earlier(find_cut(message, in.place) ?: message.size, message.size - is_whole);
+      out->size = (long)message.size;
+      out->head = (long)measure_http_head(message);
+      out->kept = (long)find_cut(message, in.place) ?: out->size - is_whole;
       /* The capture gets all of it, because it could not find a secret that is cut in two. */
       char loss[80];
       snprintf(loss, sizeof loss, "cut after %ld of %ld bytes", out->kept, out->size);

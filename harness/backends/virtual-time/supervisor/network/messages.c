@@ -16,7 +16,7 @@
 static bool begins_http(const char *data, size_t size) {
   if (size >= 7 && !memcmp(data, "HTTP/1.", 7)) return true;
   if (size == 0 || !isupper((uint8_t)data[0])) return false;
-  const char *end = memchr(data, '\r', earlier(size, MAX_FIRST_LINE));
+  const char *end = memchr(data, '\r', earlier((long)size, MAX_FIRST_LINE));
   return end && end - data > 9 && !memcmp(end - 9, " HTTP/1.", 8);
 }
 
@@ -43,7 +43,7 @@ static void end_line(Frame *frame) {
 static void follow_http(Frame *frame, Bytes packet) {
   for (size_t at = 0; at < packet.size;) {
     if (frame->missing > 0 && frame->part != IN_HEAD) {
-      long count = earlier(frame->missing, packet.size - at);
+      long count = earlier(frame->missing, (long)(packet.size - at));
       frame->missing -= count;
       at += count;
     } else if (frame->part == IN_NO_LINES) {
@@ -53,7 +53,7 @@ static void follow_http(Frame *frame, Bytes packet) {
       uint8_t byte = packet.data[at++];
       if (byte == '\n') end_line(frame);
       else if (byte != '\r' && frame->line_size + 1 < sizeof frame->line)
-        frame->line[frame->line_size++] = tolower(byte);
+        frame->line[frame->line_size++] = (char)tolower(byte);
     }
   }
 }
