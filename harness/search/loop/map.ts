@@ -14,6 +14,7 @@ export const FULL_RUNS = 'fault'
 const UNITS: Readonly<Record<string, readonly [title: string, caption: string]>> = {
   link: ['Links', 'Each row is a link that the calls use. It is cut while they go on.'],
   'kind of request': ['Requests', 'Each row is a request, and each column a way in which it fails.'],
+  'kind of call': ['Slices', 'Each column is a way in which all the messages of a call arrive.'],
   'crash state': [
     'Power failures',
     'Each row is a moment at which the power fails. Each column says what becomes of the unsynced changes.',
