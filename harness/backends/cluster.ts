@@ -112,7 +112,16 @@ export interface LinkUse {
   readonly unprompted: number
 }
 
+/** A connection that this node still had, although its peer has forgotten it in a power failure. */
+export interface HalfOpenConnection {
+  readonly node: string
+  /** Set if it has now been reset: how long the node would have waited for its keepalive. */
+  readonly skippedMs?: number
+}
+
 export interface RunningCluster extends Cluster, LogAccess {
+  /** Lists the half-open connections, and resets those whose next keepalive is further away than this. */
+  skipKeepalives?(beyondMs: number): Promise<readonly HalfOpenConnection[]>
   /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
   awaitIdle?(): Promise<void>
   /** On virtual time: raises the limit of system calls, because the final reads go on beyond the settling time. */

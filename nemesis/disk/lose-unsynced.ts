@@ -1,7 +1,8 @@
 /**
  * Simulates a power failure: kills the processes of some nodes and discards their unsynced writes. A system that
  * acknowledges before it syncs loses acknowledged writes here, but not under `kill`, which leaves the page cache
- * intact. Replication does not help if all nodes fail at once.
+ * intact. Replication does not help if all nodes fail at once. The nodes do not close their connections, so a peer
+ * without a timeout or a keepalive waits for ever.
  *
  * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. In containers, a page is
  * kept or lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
@@ -34,6 +35,7 @@ export default defineNodeFault({
   }),
   listPoints: listUnsyncedCrashPoints,
   async inject(cluster, nodes, { keeps }) {
+    await cluster.processes.unplug?.(nodes)
     await cluster.processes.kill(nodes)
     const losses = await cluster.disks.loseUnsynced(nodes, keeps)
     return { losses: losses.map((loss) => ({ ...loss })) } satisfies PowerLosses

@@ -80,6 +80,8 @@ export interface DockerNode {
   /** The names of the containers that ran earlier versions; they keep their logs. */
   readonly earlier: string[]
   readonly addresses: Addresses
+  /** The names for which Docker's name server gives these addresses. */
+  readonly hostNames?: readonly string[]
   /** The host pid of the holder, which owns the network namespace. */
   readonly networkPid: number
   /** Set if the user started the container. It then has no holder, and `networkPid` is its own first process. */
@@ -121,7 +123,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
   ] as const)
   const agent = await request.agent
   await removeDefaultRoutes(agent, networkPid)
-  const { portRedirects = [] } = request.spec.settings ?? {}
+  const { portRedirects = [], hostname = peer.name, aliases = [] } = request.spec.settings ?? {}
   if (portRedirects.length > 0)
     await agent.runIn(networkPid, ['nft', '-f', '-'], renderRedirectScript(portRedirects, addresses))
   return {
@@ -131,6 +133,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     earlier: [],
     ...prepared,
     addresses,
+    hostNames: [peer.name, hostname, ...aliases],
     networkPid,
     dataFolder: request.spec.dataFolder,
     lifecycle: request.lifecycle,

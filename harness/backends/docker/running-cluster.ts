@@ -2,6 +2,7 @@
 
 import { milliseconds, monotonicMs, realClock, sleep, wallTime } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
+import { succeeds } from '../../base/promises.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
@@ -23,6 +24,7 @@ import { ContainerAssertions } from './assertions.ts'
 import { createNodeClocks } from './clocks/clocks.ts'
 import { EngineConnectionMonitor } from './contact.ts'
 import { inspectNode } from './containers.ts'
+import { Deaths } from './deaths.ts'
 import { createNodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
 import { ExitWatcher } from './exits.ts'
@@ -99,13 +101,13 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const joined = new Set<string>()
   const exits = new ExitWatcher()
   const assertions = createAssertions(parts)
-  const unsupervised = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
-  const { supervision, processes } = supervise(parts, unsupervised, exits)
   const containers = [...parts.nodes, ...helpers]
-  const ends = [...nodes, ...helpers]
-  const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const agentOf = ({ name }: { readonly name: string }): Agent =>
-    hosts.find(({ engine }) => engine === findNode(ends, name).engine)!.agent
+    hosts.find(({ engine }) => engine === findNode(containers, name).engine)!.agent
+  const deaths = new Deaths(containers, agentOf, host, system.hasDynamicAddresses === true)
+  const unsupervised = restrictToMembers(deaths.wrap(createProcesses(parts, exits, assertions)), outside, system)
+  const { supervision, processes } = supervise(parts, unsupervised, exits)
+  const members = [...nodes, ...helpers].map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
   const clocks = createClocks(parts, nodes, () => running)
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
@@ -123,6 +125,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
     network: createNodeNetwork(agentOf, { members, host, tunnel }),
     traffic: createNodeTraffic(agentOf, { members, host, tunnel }),
     processes,
+    skipKeepalives: (beyondMs) => deaths.skipKeepalives(beyondMs),
     clocks: joinClocks(clocks),
     disks: joinDisks(onHosts(hosts, nodes, (_, agent, hostNodes) => createNodeDisks(agent, hostNodes))),
     resources: joinResources(onHosts(hosts, nodes, createNodeResources)),
@@ -142,7 +145,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
       synced ??= syncAllVolumes(parts)
       await synced
     },
-    ...createOutputReaders(nodes, helpers, exits, supervision),
+    ...createOutputReaders(nodes, helpers, exits, supervision, deaths),
     readLoad: async () => Math.max(...(await Promise.all(hosts.map(({ agent }) => agent.readLoad())))),
     ...createLogAccess(containers, () => begun),
     saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
@@ -251,10 +254,15 @@ const createOutputReaders = (
   helpers: readonly DockerNode[],
   exits: ExitWatcher,
   supervision: Supervision,
+  deaths: Deaths,
 ): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
   watchNodes: (observe) => {
     const running = helpers.filter(({ lifetime }) => lifetime?.restart && !lifetime.schedule)
-    const watch = exits.begin([...nodes, ...running], (exit) => supervision.handleExit(exit, observe))
+    const watch = exits.begin([...nodes, ...running], (exit) => {
+      // If the engine or the agent has failed, the next fault reports that.
+      if (nodes.some(({ name }) => name === exit.node)) void succeeds(deaths.noteEnded([exit.node]))
+      supervision.handleExit(exit, observe)
+    })
     supervision.startSchedules(wallTime().getTime(), observe)
     const stop = (): void => {
       watch.stop()

@@ -32,6 +32,11 @@ export interface Processes {
   /** Sends SIGKILL; returns once the processes are gone. */
   kill(nodes: readonly string[]): Promise<void>
   /**
+   * Call it just before `kill`, for a power failure. The nodes forget their connections without closing them, and
+   * answer no other node until they start again. Absent if nodes have no connections.
+   */
+  unplug?(nodes: readonly string[]): Promise<void>
+  /**
    * Sends the stop signal to the main processes, and SIGKILL to those still running after the grace period. A node's
    * own `stopGraceMs` replaces the usual 10,000 ms.
    */

@@ -3,6 +3,7 @@
  * carries every packet.
  */
 
+import type { Lookups } from './lookups.ts'
 import type { Link } from './traffic.ts'
 
 /** A request that has been sent over TCP. Its ends are names of nodes or helpers, or `clients`. */
@@ -80,6 +81,7 @@ export interface Departure {
 export type CutMessage = { readonly kept: number; readonly size: number; readonly head?: number }
 
 export interface Requests {
+  readonly lookups: Lookups
   /**
    * Waits for a request or its answer, and acts on it. No node runs between that moment and the end of this call.
    * @param owner a name for `release`

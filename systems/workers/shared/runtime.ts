@@ -1,5 +1,6 @@
 /** The main program of a worker node. It starts the library's program, and serves the calls of clients over HTTP. */
 import { createServer, type IncomingMessage } from 'node:http'
+import { Socket } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,6 +19,7 @@ export const REFUSED_STATUS = 412
 export const STARTS_KEY = 'schism.starts'
 
 const RESTART_MS = 500
+const KEEPALIVE_MS = 15_000
 
 class DefiniteFailure extends Error {
   constructor(
@@ -63,10 +65,22 @@ const startAgain = async (error: unknown): Promise<never> => {
   return process.execve!(process.execPath, process.argv)
 }
 
+/**
+ * Without keepalives, `pg` waits for ever for a server that has lost power. That is a matter of the deployment, and not
+ * every library passes the option `keepAlive` on.
+ */
+const keepConnectionsAlive = (): void => {
+  const { connect } = Socket.prototype
+  Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
+    return Reflect.apply(connect, this.setKeepAlive(true, KEEPALIVE_MS), args)
+  }
+}
+
 /** Runs a worker. The first argument of the process is its `WorkerArguments` as JSON. */
 export const runWorker = async (program: WorkerProgram): Promise<void> => {
   const given: WorkerArguments = JSON.parse(process.argv[2]!)
   const context = createContext(given)
+  if (given.database.kind === 'postgres') keepConnectionsAlive()
   let worker: RunningWorker | undefined
   const answer = async (request: IncomingMessage, signal: AbortSignal): Promise<unknown> => {
     if (request.url === '/ready')

@@ -111,7 +111,7 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
       },
     }),
   )
-  const joined = joinHosts<Omit<Processes, 'hasFinished' | 'changeAddress' | 'declaredGraceMs'>>({
+  const joined = joinHosts<Omit<Processes, 'unplug' | 'hasFinished' | 'changeAddress' | 'declaredGraceMs'>>({
     kill: 'nodes',
     terminate: 'nodes',
     start: 'nodes',

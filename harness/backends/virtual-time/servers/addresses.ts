@@ -7,8 +7,7 @@ const LAST_INDEX = 253
 /** Returns `Processes.changeAddress`. @param first all jails but that of the clients, with their first addresses */
 export const createAddressChanger = (supervisor: Supervisor, first: readonly JailPlan[]) => {
   const jails = [...first]
-  const clients = jails.length
-  let lastIndex = clients
+  let lastIndex = jails.length
   return async (name: string): Promise<string> => {
     const node = jails.findIndex(({ peer }) => peer.name === name)
     const plan = jails[node]!
@@ -24,7 +23,7 @@ export const createAddressChanger = (supervisor: Supervisor, first: readonly Jai
         mode: 0o644,
         content: Buffer.from(formatHosts(jail, jails)),
       })
-    const { host } = await supervisor.ask('change_address', { node, host: lastIndex + 1, clients })
+    const { host } = await supervisor.ask('change_address', { node, host: lastIndex + 1 })
     return addressOf(host - 1)
   }
 }

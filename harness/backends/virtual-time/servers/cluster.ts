@@ -34,6 +34,7 @@ import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { ServerNode } from './node.ts'
 import { readJailFiles } from './node-files.ts'
+import { skipKeepalives } from './outages.ts'
 import { withOutsideHosts } from './outside.ts'
 import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
@@ -123,6 +124,7 @@ class ServerCluster {
       exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
       argv: async (node) => findNode(this.all, node).jail.tree.argv,
     })
+    world.supervisor.send('set_clients', { node: this.all.length })
     this.faults = createSupervisedFaults(
       { ...world, processes: this.processes, names: this.nodes.map(({ name }) => name) },
       {
@@ -180,6 +182,7 @@ class ServerCluster {
       readLink: (link) => links.readUse(link),
       requests: new SupervisedRequests(this.world, this.jailNames),
       processes: this.processes,
+      skipKeepalives: (beyondMs) => skipKeepalives(supervisor, this.jailNames, beyondMs),
       ...this.faults,
       ...this.describeMembership(() => running),
       logs: {
@@ -267,6 +270,8 @@ class ServerCluster {
       ask,
     })
     if (!isStart) return
+    // Docker starts services at about the same time, so no start may fail only because of their order.
+    if (this.request.system.hasDynamicAddresses) this.world.supervisor.send('hide_stopped_nodes', {})
     // A power failure must not lose the files that were written during the setup.
     this.faults.disks?.writeBack(nodes.map(({ name }) => name))
     this.faults.disks?.startRecording(this.watched)
@@ -280,6 +285,7 @@ class ServerCluster {
         void (await Promise.all(names.map(pick).map(work)))
     return {
       kill: onEach((node) => node.kill()),
+      unplug: onEach((node) => this.world.supervisor.send('unplug', { node: this.all.indexOf(node) })),
       declaredGraceMs: sumDeclaredGraceMs(this.nodes),
       terminate: (names, graceMs) => Promise.all(names.map((name) => pick(name).terminate(graceMs))),
       start: onEach((node) => node.start()),

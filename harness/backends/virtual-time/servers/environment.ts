@@ -114,6 +114,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
     address: addressOf(index),
     version: versionOf(member.name),
   }))
+  const looksUpPeers = system.hasDynamicAddresses
   const jails: JailPlan[] = []
   for (const [index, peer] of peers.entries()) {
     const spec = system.spec(peer, peers.slice(0, initial.length), options)
@@ -123,7 +124,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )
-    jails.push({ peer, spec, image: images[index]!, files: await Promise.all(files) })
+    jails.push({ peer, spec, image: images[index]!, files: await Promise.all(files), looksUpPeers })
   }
   return jails
 }

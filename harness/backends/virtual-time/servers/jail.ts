@@ -23,6 +23,8 @@ export interface JailPlan {
   /** The texts of `spec.files`. */
   readonly files: readonly (readonly [path: string, text: string])[]
   readonly image: ImageFiles
+  /** Set if only the name server knows the other jails, as in Docker. Otherwise they are in /etc/hosts. */
+  readonly looksUpPeers?: true | undefined
 }
 
 export interface Jail {
@@ -97,11 +99,15 @@ const findUser = ({ spec, image }: JailPlan) => {
   return { uid: Number(uid), gid: Number(gid), home }
 }
 
-const listNames = ({ peer, spec }: JailPlan): readonly string[] => {
-  const { hostname = peer.name, domain, aliases = [] } = spec.settings ?? {}
+const listHostNames = ({ peer, spec }: JailPlan): readonly string[] => {
+  const { hostname = peer.name, domain } = spec.settings ?? {}
   // The first name in /etc/hosts is the one that `hostname -f` prints.
-  return [...new Set([domain ? `${hostname}.${domain}` : hostname, hostname, peer.name, ...aliases])]
+  return domain ? [`${hostname}.${domain}`, hostname] : [hostname]
 }
+
+const listNames = (plan: JailPlan): readonly string[] => [
+  ...new Set([...listHostNames(plan), plan.peer.name, ...(plan.spec.settings?.aliases ?? [])]),
+]
 
 /** The jail whose network and host name a jail uses. */
 const findPod = (plan: JailPlan, all: readonly JailPlan[]): JailPlan =>
@@ -114,9 +120,11 @@ const findHostname = (plan: JailPlan, all: readonly JailPlan[]): string => {
 
 export const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
   const extra = (own.spec.settings?.hosts ?? []).map((line) => line.replace(/^([^:]*):(.*)/, '$2 $1'))
-  const nodes = [own, ...all.filter((other) => other !== own)].map((plan) =>
-    [plan.peer.address, ...listNames(plan)].join(' '),
-  )
+  const format = (plan: JailPlan, names = listNames(plan)): string => [plan.peer.address, ...names].join(' ')
+  const pod = findPod(own, all)
+  const nodes = own.looksUpPeers
+    ? [format(pod, listHostNames(pod))]
+    : [own, ...all.filter((other) => other !== own)].map((plan) => format(plan))
   return ['127.0.0.1 localhost', ...extra, ...nodes, ''].join('\n')
 }
 

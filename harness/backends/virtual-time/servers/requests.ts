@@ -16,6 +16,7 @@ import {
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { World } from '../environment.ts'
 import type { EventFields } from '../protocol.ts'
+import { createLookups } from './lookups.ts'
 import { isReadRequest } from './reads.ts'
 import { nameRequest } from './request-names.ts'
 
@@ -46,6 +47,7 @@ const findProtocol = (start: Buffer, isToOutside: boolean): SentRequest['protoco
 const withoutSecrets = (words: string): string => words.slice(0, findSecretInWords(words)).trimEnd()
 
 export class SupervisedRequests implements Requests {
+  readonly lookups: Requests['lookups']
   private lastId = 0
   private readonly owned = new Map<string, number>()
   private sliced: readonly { readonly from: number; readonly to: number }[] = []
@@ -57,6 +59,7 @@ export class SupervisedRequests implements Requests {
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = world
+    this.lookups = createLookups(world, names)
     const describe = (
       { from, to, words, start }: Omit<EventFields<'request'>, 'number' | 'connection'>,
       isToOutside: boolean,

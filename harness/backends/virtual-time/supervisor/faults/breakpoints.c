@@ -4,6 +4,7 @@
  * crash at once.
  */
 #include "faults/faults.h"
+#include "network/network.h"
 
 Breakpoint *find_breakpoint(const Node *node) {
   static Breakpoint breakpoints[MAX_NODES];
@@ -45,6 +46,7 @@ static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
 }
 
 static void crash(const Node *node, const Breakpoint *breakpoint) {
+  if (breakpoint->action == POWER_FAILURE) unplug(node);
   FOR_EACH(Tree, tree, trees) {
     if (tree->node != node || tree->status >= 0 || tree->is_spare) continue;
     SEND(crash, .tree = tree);

@@ -53,7 +53,7 @@ static int start_connecting(int socket, uint32_t host, int port) {
 
 static void send_syn(Handshake *handshake) {
   long answers, round_trip = measure_round_trip(handshake->client, handshake->server, &answers);
-  handshake->is_answered = round_trip >= 0;
+  handshake->is_answered = round_trip >= 0 && !is_unreachable(handshake->client, handshake->server);
   handshake->due = now() + (handshake->is_answered ? round_trip : SYN_INTERVAL);
 }
 
@@ -109,7 +109,8 @@ static bool continue_handshake(Handshake *handshake) {
   bool is_over = false;
   if (!handshake->is_answered) send_syn(handshake);
   else {
-    is_over = reach_server(handshake, socket);
+    is_over =
+        !is_unreachable(handshake->client, handshake->server) && reach_server(handshake, socket);
     handshake->is_answered = false;
     handshake->due = now() + SYN_INTERVAL;
   }

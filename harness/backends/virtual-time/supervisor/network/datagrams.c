@@ -69,9 +69,7 @@ static void deliver(const Node *receiver, Message message) {
           MSG_DONTWAIT);
 }
 
-static void enqueue(const Node *sender, const Node *receiver, Message message) {
-  Link *link = find_link(sender, receiver);
-  count_message(sender, receiver);
+static void enqueue(const Node *sender, const Node *receiver, Link *link, Message message) {
   for (int copies = count_copies(link); copies > 0 && datagram_count < MAX_DATAGRAMS; copies--) {
     Datagram *datagram = resize(NULL, sizeof *datagram + message.size), **place = &datagrams;
     *datagram =
@@ -96,11 +94,12 @@ long move_datagrams(void) {
     Message message = datagram->message;
     bool is_admitted = admit_packet(datagram->link);
     if (is_admitted) deliver(datagram->receiver, message);
-    capture_packet((CapturedPacket){.from = {datagram->sender, message.from.port},
-                                    .to = {datagram->receiver, message.to.port},
-                                    .sent_at = datagram->sent_at,
-                                    .loss = is_admitted ? NULL : "dropped by a fault",
-                                    .bytes = {datagram->data, message.size}});
+    if (datagram->link != &held_lookups)
+      capture_packet((CapturedPacket){.from = {datagram->sender, message.from.port},
+                                      .to = {datagram->receiver, message.to.port},
+                                      .sent_at = datagram->sent_at,
+                                      .loss = is_admitted ? NULL : "dropped by a fault",
+                                      .bytes = {datagram->data, message.size}});
     *place = datagram->next;
     datagram_count--;
     free(datagram);
@@ -110,8 +109,11 @@ long move_datagrams(void) {
 
 static void ask_name_server(const Node *node, Message query) {
   uint8_t reply[MAX_DNS_MESSAGE];
-  size_t size = resolve(node, (const uint8_t *)query.data, query.size, reply);
-  if (size > 0) deliver(node, (Message){query.to, query.from, (char *)reply, size});
+  bool is_held = false;
+  size_t size = resolve(node, (const uint8_t *)query.data, query.size, reply, &is_held);
+  Message message = {query.to, query.from, (char *)reply, size};
+  if (is_held) enqueue(node, node, &held_lookups, message);
+  else if (size > 0) deliver(node, message);
 }
 
 static bool is_for_name_server(Endpoint to) {
@@ -138,8 +140,10 @@ static int send_message(const Node *node, int socket, Message message) {
     message.from.host = host == NAME_SERVER ? INADDR_LOOPBACK : address_of(node);
   if (host == NAME_SERVER) ask_name_server(node, message);
   for (const Node *other = nodes; other < nodes + MAX_NODES; other++)
-    if (other->jail && other != node && (is_for_many(host) || address_of(other) == host))
-      enqueue(node, other, message);
+    if (other->jail && other != node && (is_for_many(host) || address_of(other) == host)) {
+      count_message(node, other);
+      enqueue(node, other, find_link(node, other), message);
+    }
   return 0;
 }
 

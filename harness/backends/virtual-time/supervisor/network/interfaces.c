@@ -212,11 +212,11 @@ static uint32_t read_address(void) {
   return ntohl(address.sin_addr.s_addr);
 }
 
-/* The jail of the clients. It reaches each node at its first address, as at a published port. */
-static const Node *clients;
+const Node *clients;
+
+SERVE(set_clients) { clients = in.node; }
 
 ANSWER(change_address) {
-  clients = in.clients;
   in.node->jail->new_address = SUBNET + in.host;
   switch_network(in.node->jail->network);
   assign_address(in.node);
@@ -234,7 +234,8 @@ void restore_addresses(void) {
   }
 }
 
-/* Returns the other jail that has this address, or NULL. */
+/* Returns the other jail that has this address, or NULL. The clients reach each node at its first
+ * address too, as at a published port. */
 const Node *find_other_node(const Node *own, uint32_t host) {
   if (!own->jail || !is_in_subnet(host)) return NULL;
   for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {

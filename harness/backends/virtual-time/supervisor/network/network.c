@@ -133,7 +133,7 @@ static void collect_packets(Connection *connection, Stream *stream) {
 }
 
 /* Answers a packet that arrives for a connection which its receiver has forgotten. */
-static void repeat_reset(Stream *stream) {
+void repeat_reset(Stream *stream) {
   stream->is_forgotten = false;
   add_packet(stream, RESET, "", 0);
 }
@@ -176,8 +176,9 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
   while (stream->first && !reverse->is_full && !stream->link->is_held) {
     if (is_trap_set(stream->first->holder)) break;
     if (stream->first->due > now()) return stream->first->due;
-    if (admit_packet(stream->link)) deliver_packet(connection, stream, reverse);
-    else if (has_aborted(stream)) {
+    if (!is_unreachable(stream->from.node, reverse->from.node) && admit_packet(stream->link))
+      deliver_packet(connection, stream, reverse);
+    else if (has_aborted(stream) || stream->is_forgotten) {
       drop_packets(connection, stream, "the sender has reset the connection");
       stream->is_forgotten = true;
       connection->is_broken = reverse->is_forgotten;
@@ -193,24 +194,33 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
   return NEVER;
 }
 
+/* When the sender sends its next keepalive to a silent peer. It sends none while data is due. */
+long find_keepalive(const Stream *stream) {
+  const Patience *patience = &stream->patience;
+  if (!stream->silent_since || stream->stuck_since || patience->idle == NEVER) return NEVER;
+  return stream->silent_since + patience->idle + stream->lost_keepalives * patience->interval;
+}
+
 /* Ends the connection for a sender that has waited too long. Returns when that is due. */
 static long watch_patience(const Connection *connection, Stream *stream, Stream *reverse) {
-  bool is_cut_off = stream->link->is_cut || reverse->link->is_cut;
+  bool is_cut_off = stream->link->is_cut || reverse->link->is_cut ||
+                    is_unreachable(stream->from.node, reverse->from.node);
   bool is_silent = is_cut_off || reverse->is_forgotten;
   if (is_silent && !stream->stuck_since && !stream->silent_since)
     stream->patience = read_patience(stream->from);
   stream->silent_since = is_silent ? stream->silent_since ?: now() : 0;
-  if (reverse->is_forgotten && !is_cut_off && !stream->stuck_since) {
-    long keepalive = stream->silent_since + stream->patience.idle;
-    if (keepalive > now()) return earlier(keepalive, NEVER);
-    repeat_reset(reverse);
-    return now();
-  }
+  if (!is_silent) stream->lost_keepalives = 0;
   long deadline = stream->was_reset      ? NEVER
                   : stream->stuck_since  ? stream->stuck_since + stream->patience.data
                   : stream->silent_since ? stream->silent_since + stream->patience.silence
                                          : NEVER;
-  if (deadline > now()) return earlier(deadline, NEVER);
+  long keepalive = reverse->is_forgotten ? find_keepalive(stream) : NEVER;
+  if (keepalive <= now() && keepalive < deadline) {
+    if (is_cut_off) stream->lost_keepalives++;
+    else repeat_reset(reverse);
+    return now();
+  }
+  if (deadline > now()) return earlier(earlier(deadline, keepalive), NEVER);
   time_out(stream->from);
   drop_packets(connection, stream, "timed out");
   add_packet(stream, RESET, "", 0);

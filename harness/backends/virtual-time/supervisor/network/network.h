@@ -35,6 +35,7 @@ typedef struct {
 
 /* interfaces.c */
 #define ETHERNET_INDEX 1000
+extern const Node *clients; /* their jail, or NULL */
 void start_loopback(void);
 void create_network(Node *node);
 void restore_addresses(void);
@@ -126,6 +127,11 @@ long move_packets(void);
 void release_link(Link *link);
 const char *list_connections(const Node *client, const Node *server, bool resets);
 
+/* outages.c */
+void unplug(const Node *node);
+void plug_in(const Node *node);
+bool is_unreachable(const Node *from, const Node *to);
+
 /* capture.c */
 typedef struct {
   long connection; /* 0 for a datagram */
@@ -168,8 +174,8 @@ Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, cons
 
 /* timeouts.c */
 typedef struct {
-  long data, silence; /* how long a socket bears unacknowledged data, and an idle peer */
-  long idle;          /* after how long it sends a keepalive */
+  long data, silence;  /* how long a socket bears unacknowledged data, and an idle peer */
+  long idle, interval; /* after how long it sends a keepalive, and each further one */
 } Patience;
 Patience read_patience(Side side);
 void time_out(Side side);
@@ -184,4 +190,9 @@ bool send_datagrams(Thread *thread, int socket);
 /* resolver.c */
 #define MAX_DNS_MESSAGE 4096
 size_t resolve(const Node *asker, const uint8_t *query, size_t query_size,
-               uint8_t reply[MAX_DNS_MESSAGE]);
+               uint8_t reply[MAX_DNS_MESSAGE], bool *is_held);
+
+/* lookups.c */
+typedef enum { FAIL_LOOKUP, HOLD_LOOKUP, ANSWER_LOOKUP } LookupFate;
+extern Link held_lookups; /* carries the replies that a fault holds */
+LookupFate note_lookup(const Node *asker, const char *name, int type);

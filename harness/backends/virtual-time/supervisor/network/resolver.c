@@ -18,6 +18,12 @@ typedef struct Host {
 } Host;
 
 static Host *hosts;
+static bool hides_stopped_nodes;
+
+SERVE(hide_stopped_nodes) { hides_stopped_nodes = true; }
+
+/* Docker knows a name only while its container runs. */
+static bool is_hidden(const Host *host) { return hides_stopped_nodes && !host->node->jail->first; }
 
 /* The first name of a node is the one that a reverse query gets. */
 SERVE(add_host_name) {
@@ -66,7 +72,7 @@ static size_t add_answer(uint8_t *reply, size_t size, int type, const void *data
 
 /* Returns the size of the reply, or 0 if the query is malformed. */
 size_t resolve(const Node *asker, const uint8_t *query, size_t query_size,
-               uint8_t reply[MAX_DNS_MESSAGE]) {
+               uint8_t reply[MAX_DNS_MESSAGE], bool *is_held) {
   char name[NS_MAXDNAME], reverse[32];
   size_t size = read_question(query, query_size, name);
   if (size == 0) return 0;
@@ -74,20 +80,29 @@ size_t resolve(const Node *asker, const uint8_t *query, size_t query_size,
   memcpy(reply, query, size);
   memset(reply + 6, 0, NS_HFIXEDSZ - 6);
 
-  bool exists = false;
+  size_t question_size = size;
+  bool exists = false, is_known = false, is_forward = false;
   FOR_EACH(Host, host, hosts) {
     uint8_t encoded[NS_MAXCDNAME + 1];
     uint32_t address = address_of(host->node);
     snprintf(reverse, sizeof reverse, "%d.0.0.10.in-addr.arpa", address & 0xff);
     bool is_name = !strcasecmp(name, host->name), is_reverse = !strcasecmp(name, reverse);
+    is_known |= is_name || is_reverse;
+    is_forward |= is_name;
+    if (is_hidden(host)) continue;
     if (is_name && type == ns_t_a)
       size = add_answer(reply, size, type, &(uint32_t){htonl(address)}, sizeof(uint32_t));
     if (is_reverse && type == ns_t_ptr && !exists)
       size = add_answer(reply, size, type, encoded, encode_name(host->name, encoded));
     exists |= is_name || is_reverse;
   }
-  if (!exists && type == ns_t_a) SEND(unknown_host, .node = asker - nodes, .host = name);
+  if (!is_known && type == ns_t_a) SEND(unknown_host, .node = asker - nodes, .host = name);
+  LookupFate fate = exists && is_forward ? note_lookup(asker, name, type) : ANSWER_LOOKUP;
+  *is_held = fate == HOLD_LOOKUP;
+  /* Docker fails for a name that it does not know, unless another server denies it. */
+  bool fails = fate == FAIL_LOOKUP || (is_known && !exists);
+  if (fails) reply[7] = 0;
   reply[2] = IS_RESPONSE | (query[2] & WANTS_RECURSION);
-  reply[3] = OFFERS_RECURSION | (exists ? ns_r_noerror : ns_r_nxdomain);
-  return size;
+  reply[3] = OFFERS_RECURSION | (fails ? ns_r_servfail : exists ? ns_r_noerror : ns_r_nxdomain);
+  return fails ? question_size : size;
 }

@@ -24,6 +24,7 @@ typedef struct {
   /* Since when the oldest packet has not got through, and since when the peer is cut off; or 0. */
   long stuck_since, silent_since;
   Patience patience; /* valid while one of the two is set */
+  long lost_keepalives;
   bool has_news;     /* the socket may have data, a close or an error */
   bool has_failed;   /* the socket has an error */
   bool is_full;      /* the socket takes no more data */
@@ -38,11 +39,14 @@ typedef struct Connection {
   Stream streams[2]; /* from the client, and from the server */
   Dialogue dialogue;
   bool is_broken;
-  bool is_silenced; /* by a fault */
+  bool is_silenced;    /* by a fault */
+  bool has_lost_power; /* at one of its ends */
 } Connection;
 
 extern Connection *connections;
 void add_packet(Stream *stream, int kind, const char *data, size_t size);
 void report_packet(const Connection *connection, const Stream *stream, const Packet *packet,
                    const char *loss);
+void repeat_reset(Stream *stream);
+long find_keepalive(const Stream *stream);
 void drop_packets(const Connection *connection, Stream *stream, const char *reason);

@@ -22,7 +22,7 @@ Patience read_patience(Side side) {
   long idle = read_option(socket, IPPROTO_TCP, TCP_KEEPIDLE) * SECOND;
   long interval = read_option(socket, IPPROTO_TCP, TCP_KEEPINTVL) * SECOND;
   long probes = read_option(socket, IPPROTO_TCP, TCP_KEEPCNT);
-  Patience patience = {limit > 0 ? limit : RETRANSMISSION_TIME, NEVER, NEVER};
+  Patience patience = {limit > 0 ? limit : RETRANSMISSION_TIME, NEVER, NEVER, interval};
   if (read_option(socket, SOL_SOCKET, SO_KEEPALIVE) > 0) {
     patience.silence = limit > 0 ? later(limit, idle + interval) : idle + probes * interval;
     patience.idle = idle;

@@ -3,6 +3,7 @@
 #include "calls/calls.h"
 #include "faults/faults.h"
 #include "jails/jails.h"
+#include "network/network.h"
 #include <sys/personality.h>
 #include <sys/resource.h>
 
@@ -177,6 +178,7 @@ bool report_ended_trees(void) {
 
 SERVE(start) {
   report_boot(in.node);
+  if (!is_running(in.node)) plug_in(in.node);
   start_tree(in.id, in.node, in.argv, in.env, in.folder);
   find_tree(in.id)->is_spare = in.is_spare;
 }
