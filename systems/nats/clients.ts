@@ -17,6 +17,7 @@ import { classifyError } from './errors.ts'
 import {
   consumeAll,
   publish,
+  publishOnce,
   REGISTER_SUBJECT,
   readLastFromAnyReplica,
   readLastFromLeader,
@@ -36,7 +37,11 @@ export const openRegister = async (context: ClientContext): Promise<Client<Regis
     compareAndSet: async (key, from, to) => {
       const last = await readBeforeWrite(readLastFromLeader(connection, subjectOf(key)))
       const saw = parseIntegerOrNull(last?.text)
-      if (saw === from) await publish(connection, subjectOf(key), String(to), last!.sequence)
+      if (saw === from)
+        await publish(connection, subjectOf(key), String(to), [
+          'Nats-Expected-Last-Subject-Sequence',
+          String(last!.sequence),
+        ])
       return saw
     },
   })
@@ -47,7 +52,7 @@ export const openSet = async ({ node }: ClientContext): Promise<Client<SetCall>>
   const connection = await NatsServerConnection.open(node)
   const elements = adaptSet({
     read: async () => (await consumeAll(connection, SET_SUBJECT)).map(parseInteger),
-    add: (element) => publish(connection, SET_SUBJECT, String(element)),
+    add: (element) => publishOnce(connection, SET_SUBJECT, String(element)),
   })
   return createClient(connection, elements, classifyError)
 }

@@ -11,7 +11,7 @@ import { type Client, type ClientContext, DefiniteError, type LogCall, type LogP
 import { createClient, parseInteger } from '../shared/clients.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { createConsumer, createGroupConsumer, fetchBatch, LOG_SUBJECT, publish } from './stream.ts'
+import { createConsumer, createGroupConsumer, fetchBatch, LOG_SUBJECT, publishOnce } from './stream.ts'
 
 const subjectOf = (partition: number): string => `${LOG_SUBJECT}.${partition}`
 
@@ -62,7 +62,7 @@ export const openLog = async ({ node }: ClientContext): Promise<Client<LogCall>>
           return call.value
         case 'send': {
           const [[, partition, message]] = call.value
-          const number = await publish(connection, subjectOf(partition), String(message))
+          const number = await publishOnce(connection, subjectOf(partition), String(message))
           return [['send', partition, [number, message as number]]]
         }
         case 'poll':

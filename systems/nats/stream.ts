@@ -60,22 +60,28 @@ export const createStream = async (connection: NatsServerConnection): Promise<vo
 
 /**
  * Appends a message and waits for the acknowledgement.
- * @param after if given, the append succeeds only if the subject's last message has this sequence number
  * @returns the new message's sequence number
  */
 export const publish = async (
   connection: NatsServerConnection,
   subject: string,
   text: string,
-  after?: number,
+  header?: readonly [name: string, value: string],
 ): Promise<number> => {
-  const expectation = connection.library.headers()
-  if (after !== undefined) expectation.set('Nats-Expected-Last-Subject-Sequence', String(after))
-  const more = after === undefined ? [] : [expectation]
+  const headers = connection.library.headers()
+  if (header !== undefined) headers.set(...header)
+  const more = header === undefined ? [] : [headers]
   const { seq } = parseReply<{ seq?: number }>(await connection.request(subject, text, ...more))
   if (seq === undefined) throw new Error('the acknowledgement lacks a sequence number')
   return seq
 }
+
+/**
+ * Without an ID, NATS promises only "at least once". After a partition, a server routes a message to the old leader
+ * too, which stores a late copy if it leads again by then.
+ */
+export const publishOnce = (connection: NatsServerConnection, subject: string, text: string): Promise<number> =>
+  publish(connection, subject, text, ['Nats-Msg-Id', crypto.randomUUID()])
 
 /** Reads a subject's last message from the stream's leader; undefined when there is none. */
 export const readLastFromLeader = async (

@@ -10,7 +10,15 @@ import { createClient } from '../shared/clients.ts'
 import { adaptWatches, BufferedWatch } from '../shared/watches.ts'
 import { NatsServerConnection } from './connection.ts'
 import { classifyError } from './errors.ts'
-import { createPushConsumer, LOAD_SUBJECT, parseSequences, publish, readLastSequence, WATCH_SUBJECT } from './stream.ts'
+import {
+  createPushConsumer,
+  LOAD_SUBJECT,
+  parseSequences,
+  publish,
+  publishOnce,
+  readLastSequence,
+  WATCH_SUBJECT,
+} from './stream.ts'
 
 /** A consumer that is silent for this long is considered dead, ms: two heartbeats, plus slack for a slow machine. */
 const SILENCE_MS = 2000
@@ -19,7 +27,7 @@ export const openWatch = async ({ node }: ClientContext): Promise<Client<WatchCa
   const connection = await NatsServerConnection.open(node)
   const perform = adaptWatches({
     write: async (changes) => {
-      const revision = await publish(connection, WATCH_SUBJECT, JSON.stringify(changes))
+      const revision = await publishOnce(connection, WATCH_SUBJECT, JSON.stringify(changes))
       return { changes, revision }
     },
     read: () => readLastSequence(connection),
