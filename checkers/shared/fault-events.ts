@@ -253,6 +253,8 @@ export type Observation =
   | ({ readonly kind: 'settling' } & Settling)
   /** Each call of this query or action has made only requests such as this one, and has got 404 for all. */
   | { readonly kind: 'not-found'; readonly f: string; readonly request: string }
+  /** This read-only action only asserts. Its result of null stands for no result, and not for an empty answer. */
+  | { readonly kind: 'no-result'; readonly f: string }
   /** At the end of a test, clients have called each action until it succeeded, or was refused and may run out. */
   | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[]; readonly runOut?: readonly string[] }
   /** The same run without its faults has ended, and these actions and queries worked then. `finished` are its jobs. */

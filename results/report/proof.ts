@@ -5,6 +5,7 @@
 
 import type { History, Operation } from '../../checkers/core/history/history.ts'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
+import { hasNoResult } from '../../checkers/data-types/invariants/calls.ts'
 import { INVARIANT_PREFIX } from '../contracts/outcome.ts'
 import type { FoundAnomaly } from '../contracts/run.ts'
 import { lowerBound } from './numbers.ts'
@@ -189,7 +190,8 @@ export const operationView = (
  */
 export const actionView = (history: History, operation: Operation, width: number): OperationView => {
   const { invoke, completion, outcome } = operation
-  if (READ.test(invoke.f) && hasNullResult(operation)) return operationView(history, operation, width)
+  if (READ.test(invoke.f) && hasNullResult(operation) && !hasNoResult(history, invoke.f))
+    return operationView(history, operation, width)
   const result = outcome === 'ok' ? completion!.value : null
   // The answer to a step of a visit also has notes for the search.
   const { $uses, $hasIdempotencyKey, ...answer } = fieldsOf(result)

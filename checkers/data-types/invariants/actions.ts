@@ -16,6 +16,7 @@ import {
   asInvariant,
   explainNoAnswer,
   findFailedAssertion,
+  hasNoResult,
   LISTS,
   listOperations,
   quoteValue,
@@ -31,14 +32,18 @@ const assertionRule: Rule = onlyIfBroken({
   situation: situationFromStat('ok', 'an action that succeeded'),
 })
 
-const explainUntested = (action: string, calls: readonly Operation[], isWriter: boolean): UnknownReason | undefined => {
+const explainUntested = (
+  action: string,
+  calls: readonly Operation[],
+  mayBeEmpty: boolean,
+): UnknownReason | undefined => {
   const code = 'too-few-operations'
   const results = calls.flatMap(({ outcome, completion }) => (outcome === 'ok' ? [completion!.value] : []))
   if (results.length === 0) {
     const last = calls.findLast(({ completion }) => completion !== undefined)?.completion
     return { code, reason: explainNoAnswer(`the action ${action}`, calls), mistake: last && findOperationMistake(last) }
   }
-  if (isWriter || results.some((result) => result !== null)) return undefined
+  if (mayBeEmpty || results.some((result) => result !== null)) return undefined
   const reason = `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
   return { code, reason }
 }
@@ -85,6 +90,7 @@ export const createActionsChecker = ({ actions, writers }: Pick<InvariantContext
             type: assertionRule.name,
             summary: `${action} at the end of the run: ${late.assertion}`,
             ops: [],
+            time: findObservations(history, 'action-probe')[0]!.time,
           }
         )
       const { value, time, index } = failed.invoke
@@ -92,7 +98,9 @@ export const createActionsChecker = ({ actions, writers }: Pick<InvariantContext
       const summary = `${action} ${quoteValue(value)} at ${formatTime(time)}: ${message}`
       return { type: assertionRule.name, summary, ops: [index] }
     })
-    const reasons = all.map(({ action, calls }) => explainUntested(action, calls, writers.includes(action)))
+    const reasons = all.map(({ action, calls }) =>
+      explainUntested(action, calls, writers.includes(action) || hasNoResult(history, action)),
+    )
     const notes = findObservations(history, 'unknown-host').map(({ host }) => `${LISTS.hosts}: ${host}`)
     const verdict = makeVerdict(anomalies, [explainEarlyErrors(history, actions), ...reasons], {}, undefined)
     return notes.length > 0 ? { ...verdict, notes } : verdict

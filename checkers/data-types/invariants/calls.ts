@@ -7,6 +7,7 @@ import type { Checker, Situation } from '../../core/checker.ts'
 import { type Call, History, type Operation } from '../../core/history/history.ts'
 import { fieldsOf } from '../../core/js-values.ts'
 import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
+import { findObservations } from '../../shared/fault-events.ts'
 import { truncate } from '../../shared/format.ts'
 
 /** One call of an action, as an invariant sees it. */
@@ -46,6 +47,10 @@ export const toActionCall = ({ invoke, completion, outcome }: Operation): Action
     ? { ...call, outcome, result: completion!.value }
     : { ...call, outcome: 'unknown' }
 }
+
+/** Whether an action only asserts, so that its result of null is no answer. */
+export const hasNoResult = (history: History, action: string): boolean =>
+  findObservations(history, 'no-result').some(({ f }) => f === action)
 
 export const listOperations = (history: History, names: readonly string[]): Operation[] =>
   [...history.operations()].filter(({ invoke }) => names.includes(invoke.f))

@@ -15,6 +15,14 @@ describe('the actions', () => {
     )
   })
 
+  test.each([
+    ['only asserts', { $answer: null, verdicts: {}, hasNoResult: true }, /^valid$/],
+    ['always gets null', null, /^unknown: the read-only action get returned nothing/],
+  ])('may include a read that %s', async (_, answer, verdict) => {
+    const actions = { put: failIfCalled, get: { run: failIfCalled, readOnly: true } }
+    expect(await judge(echoes, () => ({ act: (_, f) => (f === 'get' ? answer : 1) }), [], { actions })).toMatch(verdict)
+  })
+
   test('fail the test by their own assertions', async () => {
     const act = (id: number) => (id === 9 ? { $assertion: '1 == 2' } : 1)
     expect(await judge(echoes, () => ({ act }))).toBe('violation: action-assertion')

@@ -51,6 +51,8 @@ export class CallLog {
 
   /** For each query or action that has answered: one of its requests, as long as all have got 404. */
   private readonly notFound = new Map<string, string | undefined>()
+  /** The read-only actions that only assert. */
+  private readonly withoutResult = new Set<string>()
 
   constructor(private readonly test: TestWithActions) {}
 
@@ -81,10 +83,11 @@ export class CallLog {
     const invoke: Client['invoke'] = async (call, signal) => {
       const answer = await client.invoke(call, signal)
       if (fieldsOf(answer).$thrown !== undefined) return judgeError(answer as DoubtfulError)
-      const { $answer, verdicts, silent, notFound } = fieldsOf(answer) as Partial<CheckedAnswer>
+      const { $answer, verdicts, silent, notFound, hasNoResult } = fieldsOf(answer) as Partial<CheckedAnswer>
       if (!this.notFound.has(call.f) || !notFound) this.notFound.set(call.f, notFound)
       if ($answer === undefined || verdicts === undefined) return answer
       this.received.set(call, verdicts)
+      if (hasNoResult) this.withoutResult.add(call.f)
       if (silent) this.silences.set(call.f, [this.silences.get(call.f)?.[0] ?? silent, silent])
       return $answer
     }
@@ -104,6 +107,7 @@ export class CallLog {
   async conclude(): Promise<readonly Observation[]> {
     const observations = [...this.describeChecks()]
     for (const [f, request] of this.notFound) if (request) observations.push({ kind: 'not-found', f, request })
+    for (const f of this.withoutResult) observations.push({ kind: 'no-result', f })
     for (const [invariant, calls] of this.silences)
       if (!(await canFail(this.test.invariants![invariant]!.query!, calls)))
         observations.push({ kind: 'checked', invariant, right: [], wrong: [], cannotFail: true })

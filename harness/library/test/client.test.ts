@@ -247,7 +247,10 @@ test('a query or a read that returns nothing has passed, unless it has returned 
   const ask = () => asking.invoke({ f: 'holds', value: null }, new AbortController().signal)
   expect([await ask(), await ask(), await ask()]).toMatchObject([{ $answer: true }, true, null])
   const client = await open(() => {}, { actions: { read: { run: () => {}, readOnly: true } } })
-  expect(await client.invoke({ f: 'read', value: 1 }, new AbortController().signal)).toBe(true)
+  expect(await client.invoke({ f: 'read', value: 1 }, new AbortController().signal)).toMatchObject({
+    $answer: null,
+    hasNoResult: true,
+  })
 })
 
 const judgeQuery = async (query: (app: App) => unknown) => {

@@ -36,6 +36,8 @@ export type CheckedAnswer = {
   readonly silent?: SilentCall
   /** A request of the call, if all have got 404. */
   readonly notFound?: string
+  /** Set if a read-only action has returned nothing, because it only asserts. */
+  readonly hasNoResult?: true
 }
 
 /**
@@ -202,7 +204,8 @@ class TestClients {
       // A read that only asserts must not look like one that gets 404.
       const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))
       const isSilent = answer === undefined && 'readOnly' in action && action.readOnly === true && !isJudged
-      return this.check(name, input, requireJson(`"${name}"`, isSilent || answer), missed)
+      if (isSilent) return { $answer: null, verdicts: {}, hasNoResult: true, ...missed }
+      return this.check(name, input, requireJson(`"${name}"`, answer), missed)
     } catch (error) {
       if (!isAssertionError(error)) throw error
       return { [FAILED_ASSERTION]: describeAssertion(error) }

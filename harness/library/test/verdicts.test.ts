@@ -222,7 +222,7 @@ describe('an action or a query that stops working', () => {
     const { events } = await play({}, (_, ms) => ms < 1000 || { [FAILED_ASSERTION]: '1 == 2' })
     const check = createActionsChecker({ actions: ['put', 'like'], writers: ['put', 'like'] })
     expect(check(History.from(events), unlimited)).toMatchObject({
-      anomalies: [{ summary: 'put at the end of the run: 1 == 2' }],
+      anomalies: [{ summary: 'put at the end of the run: 1 == 2', time: expect.any(Number) }],
     })
   })
 

@@ -89,6 +89,19 @@ test('a story has the call, the fault, the retry and the wrong read, and no othe
   ])
 })
 
+test('the story of a late assertion ends with it, and shows no result for a read that only asserts', () => {
+  const small = History.from([
+    { type: 'invoke', process: 0, f: 'read', value: null, time: 1e9 },
+    { type: 'ok', process: 0, f: 'read', value: null, time: 1.001e9 },
+    { type: 'info', process: 'nemesis', f: 'observe', value: { kind: 'no-result', f: 'read' }, time: 2e9 },
+  ])
+  const schedule = { episodes: [], calls: [{ at: 1, thread: 0, f: 'read', value: null }] }
+  const planned = { ...run, schedule, claim: { ...run.claim, model: 'invariants' } } as typeof run
+  const late = { checker: 'actions', type: 'action-assertion', summary: 'read: 1 == 2', ops: [], time: 2e9 }
+  const story = buildStory(buildReportInput(planned, { ...verdict, anomalies: [late] }, small), small, {}, 80)
+  expect(story!.rows.map(describeRow)).toEqual(['process 0: read; ok after 1.00 ms', 'read: 1 == 2 ← wrong'])
+})
+
 test('a story counts the operations of its proof that have no row', () => {
   const evidence = { messages: toPieces(failing) }
   const adds = Array.from({ length: 8 }, (_, nth) =>
