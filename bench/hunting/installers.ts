@@ -59,3 +59,18 @@ export const cargo =
     await execute(cwd, 'cargo build --release', { CARGO_TARGET_DIR: target })
     copyFileSync(join(target, 'release', name), join(cwd, 'server'))
   }
+
+/** A package is `GROUP:ARTIFACT`. The image has no Java, so the program gets a runtime from the host's JDK. */
+export const maven: Installer = async (cwd, program, packages) => {
+  const name = (pin: readonly string[]) => {
+    const [group, artifact, version] = pin.join(':').split(':')
+    return `<groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>`
+  }
+  const dependencies = packages.map((pin) => `<dependency>${name(pin)}</dependency>`).join('')
+  const project = `<modelVersion>4.0.0</modelVersion>${name(['notes', program, '1'])}`
+  writeFileSync(join(cwd, 'pom.xml'), `<project>${project}<dependencies>${dependencies}</dependencies></project>`)
+  await execute(cwd, 'mvn --batch-mode --quiet dependency:copy-dependencies -DoutputDirectory=lib')
+  await execute(cwd, `javac -cp lib/* -d classes ${program}.java notes.java`)
+  const modules = 'jdk.httpserver,jdk.unsupported,java.logging,java.management'
+  await execute(cwd, `jlink --add-modules ${modules} --generate-cds-archive --output java`)
+}

@@ -36,7 +36,7 @@ fn answer(notes: &impl Notes, stream: &mut BufReader<TcpStream>) -> Result<()> {
 
 /// PUT /notes/ID calls `write`, and GET calls `read`. An error is a 503.
 pub fn serve(notes: &impl Notes) -> Result<()> {
-    let listener = TcpListener::bind("0.0.0.0:8080")?;
+    let listener = TcpListener::bind(std::env::var("ADDRESS").as_deref().unwrap_or("0.0.0.0:8080"))?;
     std::thread::scope(|scope| {
         for mut stream in listener.incoming().flatten().map(BufReader::new) {
             scope.spawn(move || while answer(notes, &mut stream).is_ok() {});

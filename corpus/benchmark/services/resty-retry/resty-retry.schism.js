@@ -1,0 +1,4 @@
+import { defineTest } from 'schism/test'
+import { actions } from '../notes.js'
+
+export default defineTest({ compose: 'compose.yaml', services: ['api'], actions })
