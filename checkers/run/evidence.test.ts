@@ -73,6 +73,15 @@ describe('planned faults', () => {
       code: 'fault-unnoticed',
     })
   })
+
+  test('a fault that may miss by chance costs the verdict only if the system has met no other', () => {
+    const loss = episode(3, 4, { episode: 1, fault: 'loss' })
+    const missed = observationEvents(5, { kind: 'warning', message: 'no packet', unnoticedEpisode: 1, mayMiss: true })
+    const judge = (planned: number, ...parts: Events[]) =>
+      createFaultEffectChecker({ planned, isLenient: false, mustBeNoticed: true })(buildRunHistory(...parts), unlimited)
+    expect(judge(2, good, loss, missed)).toMatchObject({ valid: true, excuses: [{ name: 'idle-fault', count: 1 }] })
+    expect(judge(1, loss, missed)).toMatchObject({ valid: 'unknown', code: 'fault-unnoticed' })
+  })
 })
 
 describe('in a run with a fault that harms data, an anomaly', () => {

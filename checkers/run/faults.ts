@@ -10,7 +10,7 @@ export interface PlannedFaults {
   readonly planned: number
   /** If true, it is enough that one episode took effect. Use this when overlapping faults may prevent each other. */
   readonly isLenient: boolean
-  /** If true, the system must have met an episode of each fault. Otherwise one episode of any fault is enough. */
+  /** The system must have met some episode. If this is set, also one of each fault that cannot miss by chance. */
   readonly mustBeNoticed?: boolean
   readonly nodes?: number
 }
@@ -26,8 +26,9 @@ export const createFaultEffectChecker =
     const unfired = findUnnoticed(held, readUnnoticedEpisodes(history, 'unfired'))
     const warnings = readUnnoticedEpisodes(history)
     const effective = held.filter(({ episode }) => !warnings.has(episode)).length
-    const isStrict = mustBeNoticed || (effective === 0 && !areNodesSilent(history, nodes))
-    const unnoticed = isStrict ? findUnnoticed(held, warnings) : unfired
+    const isVain = effective === 0 && !areNodesSilent(history, nodes)
+    const which = isVain ? 'all' : mustBeNoticed ? 'misaimed' : 'unfired'
+    const unnoticed = findUnnoticed(held, readUnnoticedEpisodes(history, which))
     const stats = { planned, effective }
     const untested = findUntestedCommand(commands)
     // A hunt counts a command only in the runs that have accepted it.

@@ -281,21 +281,17 @@ export type Observation =
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */
   | { readonly kind: 'logged-error'; readonly node: string; readonly logLine: string }
-  /**
-   * The host's health while the system failed to recover: the fraction of time that schism's timers fired late, and the
-   * CPU load.
-   */
+  /** While the system failed to recover: the fraction of time that schism's timers fired late, and the CPU load. */
   | { readonly kind: 'host'; readonly lateShare: number; readonly loadPerCore: number }
   /** The controller could not reach its containers for the last `forMs`. If `isFinal` is set, the run ends. */
   | { readonly kind: 'outage'; readonly forMs: number; readonly isFinal?: true }
   | {
       readonly kind: 'warning'
       readonly message: string
-      /**
-       * The number of a fault episode that the system could not notice, for example because the cut links carried no
-       * traffic.
-       */
+      /** The number of an episode that the system has not met, such as a partition of idle links. */
       readonly unnoticedEpisode?: number
+      /** Set if that fault declares that it may miss by chance. */
+      readonly mayMiss?: true
       /** Set if that fault waited for something that came never or too late, such as a call of `fsync`. */
       readonly hasNotFired?: true
     }

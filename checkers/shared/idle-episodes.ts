@@ -21,15 +21,15 @@ export const readSkippedEpisodes = (history: History): readonly SkippedEpisode[]
 /**
  * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation.
  * O(events).
- * @param which `unfired`: only those that never fired
+ * @param which `unfired`: only those that never fired. `misaimed`: all but those that may miss by chance
  */
 export const readUnnoticedEpisodes = (
   history: History,
-  which: 'all' | 'unfired' = 'all',
+  which: 'all' | 'unfired' | 'misaimed' = 'all',
 ): ReadonlyMap<number, string> =>
   new Map(
-    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, hasNotFired, message }) =>
-      unnoticedEpisode === undefined || (which === 'unfired' && !hasNotFired)
+    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, hasNotFired, mayMiss, message }) =>
+      unnoticedEpisode === undefined || (which === 'unfired' && !hasNotFired) || (which === 'misaimed' && mayMiss)
         ? []
         : [[unnoticedEpisode, message] as const],
     ),

@@ -133,6 +133,11 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * Set if `inject` only arms the fault, and `remark` means that it never fired. It then has no effect on any backend.
    */
   readonly firesLater?: true
+  /**
+   * Set if a system may escape a well-aimed episode by chance, as with a loss of few packets. A run in which it has
+   * met other faults then keeps its verdict.
+   */
+  readonly mayMiss?: true
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */
   heal(cluster: Cluster): Promise<void>
   /** Whether the fault is gone. */

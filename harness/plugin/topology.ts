@@ -24,6 +24,8 @@ export interface Topology {
   readonly versions?: { readonly steps: readonly string[]; readonly initial: readonly string[] }
   /** Whether generated faults follow Maelstrom's rules (see `System.hasMaelstromFaults`). */
   readonly hasMaelstromFaults?: true
+  /** The members that declare no data folder, if others do. Generated disk faults spare them. */
+  readonly stateless?: readonly string[]
   /** How many nodes may lose their disks at a time, as in `System`. */
   readonly spareDisks?: number
   /** How long the system takes to replace its leader, if a hunt has measured that. Its timeouts are about as long. */

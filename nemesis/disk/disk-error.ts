@@ -4,8 +4,14 @@
  * persist. Healing kills the nodes, remounts their file systems and restarts them. Data that was not synced when the
  * disk failed is lost.
  */
-import { type ClusterWith, planTargets } from '../../harness/index.ts'
-import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
+import type { ClusterWith } from '../../harness/index.ts'
+import {
+  checkDisksHealed,
+  chooseNodesWithDisks,
+  findNodesByWriteOutcome,
+  planDiskTargets,
+  remarkOnIdleDisks,
+} from '../shared/disks.ts'
 import { buildEvidenceFromCount, defineNodeFault, listNodeNames, targetsOnly } from '../shared/nodes.ts'
 
 /**
@@ -21,12 +27,15 @@ export default defineNodeFault({
   effects: { diskError: 'broken' },
   acts: 'node',
   evidence: 'a test write fails with EIO; after healing, it succeeds and the node runs',
-  plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
+  plan: (topology, random, nth) => ({ targets: planDiskTargets(topology, random, nth, 'minority') }),
+  choose: chooseNodesWithDisks,
   async inject(cluster, targets) {
     await cluster.disks.fail(targets)
   },
   observe: async (cluster, { targets }) =>
     buildEvidenceFromCount((await findFailing(cluster, targets)).length, targets, 'disks fail with EIO'),
+  mayMiss: true,
+  remark: remarkOnIdleDisks('refused'),
   async heal(cluster) {
     for (let repair = 1; repair <= MAX_REPAIR_ATTEMPTS; repair++) {
       const failing = await findFailing(cluster, listNodeNames(cluster))

@@ -2,8 +2,13 @@
  * Fills the file systems that hold the data folders. If the system frees space, say by deleting an old log segment, it
  * can reuse that space. Healing frees the disks and restarts any nodes that exited.
  */
-import { planTargets } from '../../harness/index.ts'
-import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
+import {
+  checkDisksHealed,
+  chooseNodesWithDisks,
+  findNodesByWriteOutcome,
+  planDiskTargets,
+  remarkOnIdleDisks,
+} from '../shared/disks.ts'
 import { buildEvidenceFromCount, defineNodeFault, startNodes, targetsOnly } from '../shared/nodes.ts'
 
 export default defineNodeFault({
@@ -13,7 +18,8 @@ export default defineNodeFault({
   harm: 'may-end-targets',
   effects: { diskError: 'full' },
   evidence: 'a test write fails with ENOSPC; after healing, it succeeds',
-  plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
+  plan: (topology, random, nth) => ({ targets: planDiskTargets(topology, random, nth, 'minority') }),
+  choose: chooseNodesWithDisks,
   async inject(cluster, targets) {
     await cluster.disks.fill(targets)
   },
@@ -21,6 +27,8 @@ export default defineNodeFault({
     const { length } = await findNodesByWriteOutcome(cluster, targets, ['ENOSPC'])
     return buildEvidenceFromCount(length, targets, 'disks have no space left')
   },
+  mayMiss: true,
+  remark: remarkOnIdleDisks('refused'),
   async heal(cluster) {
     await cluster.disks.empty()
     await startNodes(cluster)

@@ -3,7 +3,8 @@
  * slowed once they are written back. A node that restarts during the fault is no longer limited.
  */
 import { z } from 'zod'
-import { type ClusterWith, type Evidence, planTargets, targets } from '../../harness/index.ts'
+import { type ClusterWith, type Evidence, targets } from '../../harness/index.ts'
+import { chooseNodesWithDisks, planDiskTargets, remarkOnIdleDisks } from '../shared/disks.ts'
 import { defineNodeFault } from '../shared/nodes.ts'
 
 /**
@@ -29,14 +30,17 @@ export default defineNodeFault({
   weight: 4,
   evidence: 'speed of uncached writes by a process under the node’s limit',
   plan: (topology, random, nth) => ({
-    targets: planTargets(topology, random, nth, 'minority'),
+    targets: planDiskTargets(topology, random, nth, 'minority'),
     bytesPerSecond: random.pick([65_536, 262_144, 1_048_576]),
   }),
+  choose: chooseNodesWithDisks,
   async inject(cluster, targets, { bytesPerSecond }) {
     await cluster.disks.throttle(targets, bytesPerSecond)
     return { targets, bytesPerSecond }
   },
   observe: (cluster, { done }) => checkRates(cluster, done, true),
+  mayMiss: true,
+  remark: remarkOnIdleDisks('slowed'),
   heal: async (cluster) => cluster.disks.unthrottle(),
   healed: (cluster, { done }) => checkRates(cluster, done, false),
 })

@@ -3,8 +3,13 @@
  * clock and the network still work, so the node looks healthy to its peers until it has to write. Freezing a file
  * system flushes it first, so no data is at risk.
  */
-import { planTargets } from '../../harness/index.ts'
-import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
+import {
+  checkDisksHealed,
+  chooseNodesWithDisks,
+  findNodesByWriteOutcome,
+  planDiskTargets,
+  remarkOnIdleDisks,
+} from '../shared/disks.ts'
 import { buildEvidenceFromCount, defineNodeFault, targetsOnly } from '../shared/nodes.ts'
 
 export default defineNodeFault({
@@ -15,7 +20,8 @@ export default defineNodeFault({
   // `node` keeps other faults away from the same node, because a process that is blocked on its disk cannot be killed.
   acts: 'node',
   evidence: 'a test write hangs; after healing, it succeeds',
-  plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
+  plan: (topology, random, nth) => ({ targets: planDiskTargets(topology, random, nth, 'minority') }),
+  choose: chooseNodesWithDisks,
   async inject(cluster, targets) {
     await cluster.disks.stall(targets)
   },
@@ -23,6 +29,8 @@ export default defineNodeFault({
     const { length } = await findNodesByWriteOutcome(cluster, targets, ['waits'])
     return buildEvidenceFromCount(length, targets, 'disks block a test write')
   },
+  mayMiss: true,
+  remark: remarkOnIdleDisks('refused'),
   heal: async (cluster) => cluster.disks.release(),
   healed: checkDisksHealed,
 })

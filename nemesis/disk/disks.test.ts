@@ -1,7 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Fault, random } from '../../harness/index.ts'
+import { type ClusterWith, type Fault, random, type Targets } from '../../harness/index.ts'
 import { testTopology } from '../../harness/testing/faults.ts'
+import { chooseNodesWithDisks } from '../shared/disks.ts'
 import bitflip from './damage/bitflip.ts'
 import copyChunk from './damage/copy-chunk.ts'
 import snapshotRestore from './damage/snapshot-restore.ts'
@@ -50,4 +51,20 @@ test('a handwritten plan may omit the glob, but other fields must be present and
   expect(bitflip.schema.safeParse({ ...plan, flips: 0 }).success).toBe(false)
   expect(bitflip.schema.safeParse({ targets: ['n1'], flips: 3 }).success).toBe(false)
   expect(diskSlow.schema.safeParse({ targets: 'all', bytesPerSecond: 1 }).success).toBe(false)
+})
+
+describe('beside a node without a data folder', () => {
+  test('generated plans name only the other nodes', () => {
+    const mixed = { ...testTopology(3, false), stateless: ['n1', 'n3'] }
+    const drawn = Array.from({ length: 20 }, (_, seed) => `${loseUnsynced.plan(mixed, random(seed), 1).targets}`)
+    expect(new Set(drawn)).toEqual(new Set(['all', 'n2']))
+  })
+
+  test('a group leaves that node out, and a list that names it is refused', async () => {
+    const findRefusal = async (name: string) => (name === 'back' ? new Error('back has no data folder') : undefined)
+    const choose = (targets: Targets) =>
+      chooseNodesWithDisks({ disks: { findRefusal } } as ClusterWith<'disks'>, ['api', 'back'], { targets })
+    expect(await choose('all')).toEqual(['api'])
+    await expect(choose(['api', 'back'])).rejects.toThrow('back has no data folder')
+  })
 })

@@ -8,10 +8,10 @@
  * kept or lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
 import { z } from 'zod'
-import { type PowerLosses, planTargets, targets } from '../../harness/index.ts'
+import { type PowerLosses, targets } from '../../harness/index.ts'
 import { listUnsyncedCrashPoints } from '../shared/crash-points.ts'
 import { crashState, describeLoss, rejectUnknownNodes } from '../shared/crash-states.ts'
-import { checkDisksHealed } from '../shared/disks.ts'
+import { checkDisksHealed, chooseNodesWithDisks, planDiskTargets } from '../shared/disks.ts'
 import { checkProcessesGone, defineNodeFault, startNodes } from '../shared/nodes.ts'
 
 export default defineNodeFault({
@@ -31,9 +31,10 @@ export default defineNodeFault({
   evidence: 'an unsynced test file is lost, a synced one is kept; the process is gone',
   // The first episode hits all nodes, because a majority that kept its data would repair the others.
   plan: (topology, random, nth) => ({
-    targets: nth === 0 ? 'all' : planTargets(topology, random, nth, 'all'),
+    targets: nth === 0 ? 'all' : planDiskTargets(topology, random, nth, 'all'),
   }),
   listPoints: listUnsyncedCrashPoints,
+  choose: chooseNodesWithDisks,
   async inject(cluster, nodes, { keeps }) {
     await cluster.processes.unplug?.(nodes)
     await cluster.processes.kill(nodes)

@@ -127,6 +127,20 @@ const withFault = async <P extends Json, D extends Json>(
 }
 
 describe('etcd', () => {
+  it('meets a delay through the packets of its clients, and not through echo requests', async () => {
+    const node = await awaitLeader()
+    const plan = { links: [{ from: 'clients', to: node }], ms: 20, jitterMs: 0, distribution: 'uniform' } as const
+    await withFault(slow, plan, async () => {
+      const injection = { targets: [node], done: { ...plan, shaped: plan.links } }
+      const before = (await cluster.traffic!.countAffected('delay'))!
+      await cluster.traffic!.echo(plan.links, { count: 200 })
+      // An open connection of an earlier call may still send a few packets.
+      expect(await cluster.traffic!.countAffected('delay')).toBeLessThan(before + 100)
+      await timeWrite(node)
+      expect(await slow.remark!(cluster, injection)).toBeUndefined()
+    })
+  })
+
   it('commits slowly over delayed links, and quickly after healing', async () => {
     const node = await awaitLeader()
     const plan = { links: { of: [node] }, ms: 60, jitterMs: 6, distribution: 'normal' } as const

@@ -22,6 +22,7 @@ import {
   resolveTargets,
   type Shaping,
   type Topology,
+  type Traffic,
   targets,
   unknownEndpoints,
   unknownTargets,
@@ -130,9 +131,15 @@ export const defineLinkFault = <K extends ShapingKind, P extends LinkPlan<K>>({
       return { targets, done: { ...plan, shaped } }
     },
     observe: (cluster, { done }) => check(cluster, done, done.shaped),
+    mayMiss: true,
+    remark: (cluster) => explainIdleLinks(cluster.traffic, kind),
     heal: async (cluster) => cluster.traffic.clear(kind),
     healed: (cluster, { done }) => check(cluster, done, []),
   })
+
+/** Returns a warning if a kind of shaping has affected only schism's own echo requests. */
+export const explainIdleLinks = async (traffic: Traffic, kind: Shaping['kind']): Promise<string | undefined> =>
+  (await traffic.countAffected(kind)) === 0 ? 'it affected no packet of the system or its clients' : undefined
 
 /** Resolves a plan's links against the current cluster, and returns them with the nodes that the plan names. */
 export const resolveLinks = async (

@@ -29,7 +29,7 @@ import {
   unknownTargets,
 } from '../../harness/index.ts'
 import { listNodeNames } from '../shared/nodes.ts'
-import { separateHelperContainers } from './links.ts'
+import { explainIdleLinks, separateHelperContainers } from './links.ts'
 import { measureRoundTrips } from './round-trips.ts'
 
 const names = z.array(z.string()).min(1).readonly()
@@ -127,7 +127,8 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
     if (cutsLinks(grudge)) return evidence
     return { ...evidence, summary: 'this shape cuts no link of the cluster', changesNothing: true }
   },
-  async remark({ network }, { done: { grudge } }) {
+  async remark({ network, traffic }, { done: { grudge, held } }) {
+    if (held !== undefined) return traffic && explainIdleLinks(traffic, 'hold')
     if (!cutsLinks(grudge) || (await network.countDropped()) > 0) return undefined
     return 'the cut links carried no traffic, so the system could not notice the partition'
   },

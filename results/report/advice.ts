@@ -83,8 +83,8 @@ const advice: AdviceTable = {
     'time (--operation-timeout).',
   'fault-without-effect': NO_EFFECT,
   'fault-unnoticed':
-    'Cut links that the system uses: name them in a plan (--plan), or run longer (--time-limit). With --compose, ' +
-    'schism finds them in depends_on.',
+    'Aim at links and disks that the system uses: name them in a plan (--plan), or run longer (--time-limit). ' +
+    'With --compose, schism finds the links in depends_on.',
   'duplicate-writes':
     'Write every value only once (in a test: --option values=unique), so that each read identifies its write.',
   'incomplete-run': 'Run the test again, and let it end.',

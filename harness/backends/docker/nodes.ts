@@ -89,6 +89,10 @@ export const startNodes = (request: ClusterRequest, parts: NodesRequest): readon
     }
     const start = async (): Promise<CreatedNode> => {
       const { node, spec } = await created.get(peer.name)!
+      if (nth < own.length && parts.storage !== 'plain' && node.dataFolder === undefined) {
+        const members = await Promise.all(own.map(({ name }) => created.get(name)!))
+        if (members.every((one) => one.node.dataFolder === undefined)) refuseDiskFaults(peer.name, request.needs ?? {})
+      }
       if ((nth >= own.length && !isHelper) || spec.settings?.schedule) return { node, spec }
       // Another container may still be filling a shared volume.
       if (spec.settings?.volumes?.length) await Promise.all(created.values())
@@ -121,14 +125,13 @@ const shareUploads = ({ runId, progress }: ClusterRequest, { images, labels }: N
 
 const create = async (
   engine: Engine,
-  { runId, needs = {} }: ClusterRequest,
+  { runId }: ClusterRequest,
   parts: NodesRequest & Pick<NodeRequest, 'agent' | 'uploads' | 'peer' | 'spec'> & { readonly nth: number },
 ): Promise<DockerNode> => {
-  const { peer, spec, nth, images, subnet, storage } = parts
+  const { peer, spec, nth, images, subnet } = parts
   const image = images.of(peer)
   const { Config } = await callEngine(`inspect ${image.id}`, () => engine.getImage(image.id).inspect())
   const dataFolder = chooseDataFolder(spec, Config.Volumes)
-  if (dataFolder === undefined && storage !== 'plain') refuseDiskFaults(peer.name, needs)
   return createNode(engine, {
     ...parts,
     runId,
@@ -140,7 +143,7 @@ const create = async (
   })
 }
 
-/** Rejects the run's disk faults, which would test nothing on a node without a data folder. */
+/** Rejects the run's disk faults, which would test nothing if no node has a data folder. */
 const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs']>): never => {
   const disks = ['files', 'volume', 'disk-rate']
   const fault = Object.keys(needs).find((one) => needs[one]!.some((need) => disks.includes(need)))

@@ -20,6 +20,7 @@ export const createSimDisks = (nodes: ReadonlyMap<string, SimNode>, random: Rand
   const setError = (error: SimNode['diskError']) =>
     onEach((node) => {
       node.diskError = error
+      node.affected.refused = 0
     })
   const noFiles = async (): Promise<never> => {
     throw new EnvironmentError('a simulated disk has no files')
@@ -33,6 +34,7 @@ export const createSimDisks = (nodes: ReadonlyMap<string, SimNode>, random: Rand
     restore: noFiles,
     changes: noFiles,
     damaged: async () => [],
+    countAffected: async (name, how) => find(name).affected[how],
     probe: async (name) => find(name).diskError ?? (find(name).isStalled ? 'waits' : 'written'),
     loseUnsynced: async (names) =>
       names.map((name) => {
@@ -50,6 +52,7 @@ export const createSimDisks = (nodes: ReadonlyMap<string, SimNode>, random: Rand
     repair: setError(undefined),
     stall: onEach((node) => {
       node.isStalled = true
+      node.affected.refused = 0
     }),
     release: async () => {
       for (const node of all) node.release()

@@ -53,6 +53,8 @@ export class SimNode {
   isStalled = false
   /** If set, the program crashes at its next sync that has data to write. */
   diskError: 'EIO' | 'ENOSPC' | undefined
+  /** The syncs that a fault of the disk has affected. */
+  readonly affected = { refused: 0, slowed: 0 }
   private slow = 1
   private readonly syncs = new Set<Sync>()
   private program: Program | undefined
@@ -122,6 +124,7 @@ export class SimNode {
   set slowness(times: number) {
     const { scheduler } = this.context
     const now = scheduler.now()
+    this.affected.slowed = this.syncs.size
     for (const sync of this.syncs) {
       scheduler.cancel(sync.step)
       sync.at = now + Math.round(((sync.at - now) / this.slow) * times)
@@ -164,7 +167,9 @@ export class SimNode {
           return
         }
         const ns = random.int(SYNC_NS.from, SYNC_NS.to) * this.slow
+        if (this.slow > 1) this.affected.slowed++
         if (this.diskError !== undefined) {
+          this.affected.refused++
           printed(name, `sync: ${this.diskError}`)
           this.kill()
           return
@@ -173,6 +178,7 @@ export class SimNode {
         const end = (): void => {
           this.syncs.delete(sync)
           const done = (): void => this.runCallback(run, then)
+          this.affected.refused += Number(this.isStalled)
           if (this.isStalled) this.stalled.push(done)
           else done()
         }

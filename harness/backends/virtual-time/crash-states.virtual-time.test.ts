@@ -115,16 +115,17 @@ test('all targets lose power when the caller reaches the end of its sync', () =>
     expect([file, changes!.map(({ fate }) => fate)]).toEqual(['f', ['kept', 'kept', 'lost']])
   }))
 
-test('only faults at a breakpoint accept a cluster in which a node has no data folder', () =>
+test('a node without a data folder prevents only the disk faults that target it', () =>
   withTwoNodes(async (nodes) => {
     const locateData = (name: string): string => {
       if (name === 'b') throw new EnvironmentError('b has no data folder')
       return '/a'
     }
-    const create = (...needs: ('volume' | 'breakpoint')[]) =>
+    const create = (...needs: 'volume'[]) =>
       createSupervisedFaults(nodes, { seed: 1, locateData, needs: { any: needs } })
-    expect(() => create('volume')).toThrow('b has no data folder')
-    const { breakpoints } = create('volume', 'breakpoint')
+    const { breakpoints, disks } = create('volume')
+    await disks!.fill(['a'])
+    await expect(disks!.fill(['b'])).rejects.toThrow('b has no data folder')
     const failure = { action: 'power-failure', call: 'fsync', nth: 1 } as const
     await breakpoints!.set(['a'], failure)
     await expect(breakpoints!.set(['b'], failure)).rejects.toThrow('b has no data folder')

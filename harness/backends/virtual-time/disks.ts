@@ -3,6 +3,7 @@
  * (`supervisor/faults/disk.c`).
  */
 import { getSystemErrorName } from 'node:util'
+import { pickMistake } from '../../../checkers/core/mistakes.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { CrashState, DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -53,6 +54,21 @@ export class SupervisedDisks implements Disks {
   /** @throws EnvironmentError if one of these nodes has no disk */
   requireDisks(names: readonly string[]): void {
     for (const name of names) if (this.refusals.has(name)) throw this.refusals.get(name)
+  }
+
+  /** @throws EnvironmentError if no node has a disk */
+  requireAnyDisk(): void {
+    if (this.refusals.size === this.nodes.names.length) this.requireDisks(this.nodes.names)
+  }
+
+  /** A node whose data schism cannot follow must not be spared silently, so a fault on it fails instead. */
+  async findRefusal(name: string): Promise<Error | undefined> {
+    const refusal = this.refusals.get(name)
+    return pickMistake(refusal).mistake === 'no-data-folder' ? refusal : undefined
+  }
+
+  async countAffected(name: string, how: 'refused' | 'slowed'): Promise<number> {
+    return (await this.nodes.supervisor.ask('count_disk_calls', { node: this.find(name) }))[how]
   }
 
   /**
@@ -161,6 +177,7 @@ export class SupervisedDisks implements Disks {
   }
 
   private set(condition: Condition, names: readonly string[], isOn: boolean): void {
+    if (isOn) this.requireDisks(names)
     for (const name of names) {
       this.nodes.supervisor.send(condition, { node: this.find(name), isOn })
       if (condition !== 'stall_disk') this.noteErrors(name, condition, isOn)

@@ -49,9 +49,8 @@ export const createSupervisedFaults = (
   if (onDisks.length === 0 && !hasDisks && !nodes.record && !nodes.capture) return { clocks, preemption }
   const chance = random(seed).fork('power')
   const disks = new SupervisedDisks(nodes, locateData, chance)
-  // Some faults check only their own targets, so that they can hit the one service of an application that has a volume.
-  if (onDisks.some((needed) => !needed.includes('breakpoint') && !needed.includes('disk-rate')))
-    disks.requireDisks(nodes.names)
+  // Each fault checks its own targets. If no node has a disk, the run need not start.
+  if (onDisks.some((needed) => !needed.includes('breakpoint') && !needed.includes('disk-rate'))) disks.requireAnyDisk()
   return {
     clocks,
     preemption,

@@ -44,6 +44,12 @@ test('a run in which a crash at a system call never fired is unknown', async () 
   expect(await run('correct', '--time-limit 7 --plan plan.json --json')).toMatch(/^2 .*"fault-without-effect"/)
 })
 
+test.each(['disk-full', 'disk-slow'])('%s does not count if the program makes no call meanwhile', async (fault) => {
+  const plan = { targets: 'all', ...(fault === 'disk-slow' && { bytesPerSecond: 65_536 }) }
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [{ at: 1, for: 0.001, fault, plan }] }))
+  expect(await run('correct', '--time-limit 2 --plan plan.json --json')).toMatch(/^2 .*"fault-unnoticed"/)
+})
+
 const aimPowerFailures = (aim: object): void => {
   const episode = { for: 0.9, aim, lasts: 0.2, fault: 'lose-unsynced', plan: { targets: '$node' } }
   const episodes = [1, 2, 3, 4, 5].map((at) => ({ at, ...episode }))

@@ -130,6 +130,7 @@ export const QUERIES = {
   list_timers: [{}, { timers: 'bytes' }],
   read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
   read_clock: [NODE, { offset: 'integer' }],
+  count_affected: [{ ...LINK, kind: 'integer' }, { packets: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
   count_messages: [LINK, { messages: 'integer', unprompted: 'integer' }],
   echo: [LINK, { roundTrip: 'integer', answers: 'integer' }],
@@ -142,6 +143,7 @@ export const QUERIES = {
     { ...NODE, size: 'integer' },
     { error: 'integer', duration: 'integer' },
   ],
+  count_disk_calls: [NODE, { refused: 'integer', slowed: 'integer' }],
   cut_power: [
     { ...NODE, seed: 'integer', keeps: 'text' },
     { files: 'integer', bytes: 'integer', changes: 'bytes', isUnused: 'flag' },

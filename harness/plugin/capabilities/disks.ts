@@ -100,6 +100,13 @@ export interface Disks {
   /** Nodes whose files were modified or restored from outside and not wiped since. */
   damaged(): Promise<readonly string[]>
 
+  /**
+   * How many calls of the node itself its disk has `refused` (failed or blocked) or `slowed`, since the last such fault
+   * began on it. Undefined if the backend does not see the calls.
+   */
+  countAffected(node: string, how: 'refused' | 'slowed'): Promise<number | undefined>
+  /** For a node without a data folder, the error that says so. Absent if every node has one. */
+  findRefusal?(node: string): Promise<Error | undefined>
   /** Makes a test write and returns its result. Leaves no file behind. */
   probe(node: string): Promise<DiskAnswer>
   /**

@@ -76,6 +76,11 @@ export interface Traffic {
   clear(kind: Shaping['kind']): Promise<void>
   /** Packet counts of one kind of shaping; empty if it is not active. */
   counts(kind: 'loss' | 'duplicate' | 'hold'): Promise<readonly ShapingCount[]>
+  /**
+   * How many packets of the system and its clients an active kind of shaping has affected, without echo requests. In
+   * containers, each packet on a shaped link counts. Undefined if the backend cannot tell.
+   */
+  countAffected(kind: Shaping['kind']): Promise<number | undefined>
   /** Sends echo requests over all these links at the same time; the kernels reply. */
   echo(links: readonly Link[], options: EchoOptions): Promise<readonly Echo[]>
   /** Packets that each node has dropped because of a wrong checksum since its start. */

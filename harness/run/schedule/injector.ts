@@ -194,7 +194,7 @@ export class Injector {
       }
       this.idleClients(active)
       const shortfall = await this.waitForEnd(active, signal)
-      if (shortfall !== undefined) performer.recordUnnoticed(number, shortfall, true)
+      if (shortfall !== undefined) performer.recordUnnoticed(number, shortfall, { hasNotFired: true })
       // The systematic search reads from its recording whether the fault of a script has hit its place.
       else if (this.options.schedule.calls === undefined) await performer.recordRemark(active)
     }

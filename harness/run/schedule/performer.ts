@@ -233,17 +233,17 @@ export class EpisodeRunner {
   /** Records the result of `findRemark` as a warning. */
   async recordRemark(active: ActiveEpisode): Promise<void> {
     const remark = await this.findRemark(active)
-    const { firesLater } = this.options.faults.get(this.episode(active.number).fault)!
-    if (remark !== undefined) this.recordUnnoticed(active.number, remark, firesLater)
+    const { firesLater: hasNotFired, mayMiss } = this.options.faults.get(this.episode(active.number).fault)!
+    if (remark !== undefined) this.recordUnnoticed(active.number, remark, omitUndefined({ hasNotFired, mayMiss }))
   }
 
   /** Records that the system has not met an episode, which therefore does not count. */
-  recordUnnoticed(number: number, why: string, hasNotFired?: true): void {
+  recordUnnoticed(number: number, why: string, how: { hasNotFired?: true; mayMiss?: true }): void {
     this.options.recorder.recordObservation({
       kind: 'warning',
       message: `${this.formatName(number)}: ${why}`,
       unnoticedEpisode: number,
-      ...omitUndefined({ hasNotFired }),
+      ...how,
     })
   }
 

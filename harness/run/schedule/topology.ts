@@ -1,8 +1,10 @@
 /** Describes a system's cluster to fault planners. */
 
+import { tryOr } from '../../../checkers/core/try-or.ts'
 import { backendTraits } from '../../../results/contracts/backends.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { listPlaceholderSpecs } from '../../backends/shared/placeholder-specs.ts'
 import { readVersions } from '../../backends/shared/versions.ts'
 import { JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
@@ -19,7 +21,7 @@ export const buildTopology = (system: System, nodes: number, version?: string): 
   const initial = members.map(({ name }) => name).map(readVersions(system, members, version))
   return {
     members,
-    ...omitUndefined({ helpers, dependencies, hasDynamicAddresses }),
+    ...omitUndefined({ helpers, dependencies, hasDynamicAddresses, stateless: listStateless(system) }),
     hasPrimaries: system.primaries !== undefined,
     hasMembership: system.membership !== undefined,
     ...(system.hasMaelstromFaults && { hasMaelstromFaults: true }),
@@ -27,6 +29,19 @@ export const buildTopology = (system: System, nodes: number, version?: string): 
     ...(upgrades === undefined ? {} : { versions: { steps: upgrades.steps, initial } }),
   }
 }
+
+const statelessBySystem = new WeakMap<System, readonly string[] | undefined>()
+
+const listStateless = (system: System): readonly string[] | undefined =>
+  statelessBySystem.getOrInsertComputed(system, () =>
+    // The user's `spec` may throw with default options. The run calls it again, and reports the error.
+    tryOr(undefined, () => {
+      const specs = listPlaceholderSpecs(system)
+      const names = system.members(system.sizes.default).map(({ name }) => name)
+      const stateless = names.filter((name) => specs.get(name)!.dataFolder === undefined)
+      return stateless.length > 0 && stateless.length < names.length ? stateless : undefined
+    }),
+  )
 
 /** The same for a run, whose backend may be able to infer the leader. */
 export const buildRunTopology = (

@@ -29,7 +29,7 @@ export const findAbilities = async (
   const support = ofWorkers ? [] : ((await backend.probeAbilities?.({ hasServers: true, building })) ?? [])
   for (const line of describeSkippedFaults(support, target.catalog, faults)) building.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
-  if (!hasData(target.system)) lacking.push('files', 'volume', 'disk-rate')
+  if (!hasData(target.system, faults !== undefined)) lacking.push('files', 'volume', 'disk-rate')
   return offered.filter((one) => !lacking.includes(one) && (ofWorkers?.includes(one) ?? true))
 }
 
@@ -51,9 +51,12 @@ export const describeSkippedFaults = (
     return named === undefined && needing.length > 0 ? [`leaving out ${needing.join(', ')}; ${says}`] : []
   })
 
-/** Whether every node has a data folder, which disk faults need. */
-const hasData = (system: System): boolean => {
+/**
+ * Whether the nodes have the data folders that disk faults need. For a named fault, one is enough. Otherwise the
+ * systematic search reaches the disks of an application that also has stateless services.
+ */
+const hasData = (system: System, isNamed: boolean): boolean => {
   const specs = listPlaceholderSpecs(system)
   const nodes = system.members(system.sizes.default)
-  return nodes.every(({ name }) => specs.get(name)!.dataFolder !== undefined)
+  return nodes[isNamed ? 'some' : 'every'](({ name }) => specs.get(name)!.dataFolder !== undefined)
 }

@@ -33,7 +33,7 @@ describe('file damage', () => {
     expect(rejectMajorityDamage({ targets: 'all', force: true }, testTopology(5))).toBeUndefined()
   })
   test('is also rejected at injection time if the targets are a majority', async () => {
-    const cluster = testCluster(3) as ClusterWith<'disks' | 'processes'>
+    const cluster = { ...testCluster(3), disks: {} } as ClusterWith<'disks' | 'processes'>
     const plan = { targets: ['n1', 'n2'], glob: '*', seed: 1 }
     await expect(resolveDamageTargets(cluster, plan)).rejects.toThrow('would damage 2 of 3 nodes')
     expect(await resolveDamageTargets(cluster, { ...plan, force: true })).toEqual(['n1', 'n2'])

@@ -29,6 +29,7 @@ import {
   targets,
   unknownTargets,
 } from '../../../harness/index.ts'
+import { chooseNodesWithDisks } from '../../shared/disks.ts'
 import { listNodeNames, readStates } from '../../shared/nodes.ts'
 
 const GLOB_ERROR =
@@ -130,9 +131,10 @@ export const defineDamageFault = <P extends DamagePlan>({
  * Picks the one node that generated plans damage: the last node that serves clients, or the last node if none serves
  * clients.
  */
-export const planDamageTargets = ({ members }: Topology): Targets => [
-  (members.findLast(({ serves }) => serves) ?? members.at(-1)!).name,
-]
+export const planDamageTargets = ({ members, stateless }: Topology): Targets => {
+  const stateful = members.filter(({ name }) => !stateless?.includes(name))
+  return [(stateful.findLast(({ serves }) => serves) ?? stateful.at(-1)!).name]
+}
 
 /** Returns an error message if the plan could hit more than a minority and does not set `force`. */
 export const rejectMajorityDamage = (
@@ -166,9 +168,10 @@ export const resolveDamageTargets = async (
   cluster: ClusterWith<'disks' | 'processes'>,
   { targets, killFirst, force }: Pick<DamagePlan, 'targets' | 'killFirst' | 'force'>,
 ): Promise<readonly string[]> => {
-  const nodes = await resolveTargets(cluster, targets)
-  const refusal = rejectMajorityDamage({ targets: nodes, ...(force && { force }) }, { members: cluster.nodes })
+  const wanted = await resolveTargets(cluster, targets)
+  const refusal = rejectMajorityDamage({ targets: wanted, ...(force && { force }) }, { members: cluster.nodes })
   if (refusal !== undefined) throw new Error(refusal)
+  const nodes = await chooseNodesWithDisks(cluster, wanted, { targets })
   // Wait for any repair in progress, because a node that is being repaired has no files to damage.
   await repairs.get(cluster.disks)?.catch(() => {})
   if (killFirst === true) await cluster.processes.kill(nodes)

@@ -3,6 +3,7 @@
  * Throttling uses the node's cgroup and works on any disk.
  */
 
+import { withMistake } from '../../../../checkers/core/mistakes.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Disks, PowerLoss } from '../../../plugin/capabilities/disks.ts'
 import { findNode } from '../../cluster.ts'
@@ -23,18 +24,26 @@ export const createNodeDisks = (agent: Agent, nodes: readonly DockerNode[]): Dis
   ),
   probe: (node) =>
     runJailedProgram(agent, node, `write to the disk of ${node}`, 'docker/disks/probe.pl', [WRITE_TIMEOUT_S]),
+  countAffected: async () => undefined,
+  findRefusal: async (name) => findRefusal(findNode(nodes, name)),
   ...createFileSystemFaults(agent, nodes),
   ...createThrottling(agent, nodes),
 })
 
+const findRefusal = ({ name, dataFolder }: DockerNode): EnvironmentError | undefined =>
+  dataFolder === undefined
+    ? withMistake(new EnvironmentError(`${name} has no data folder: no volume is its own`), 'no-data-folder')
+    : undefined
+
 type Failures = Pick<Disks, 'loseUnsynced' | 'fail' | 'repair' | 'stall' | 'release' | 'fill' | 'empty'>
 
 const createFileSystemFaults = (agent: Agent, nodes: readonly DockerNode[]): Failures => {
-  const all = nodes.filter(({ device }) => device !== undefined).map(({ name }) => name)
+  const all = nodes.filter((node) => node.device !== undefined && !findRefusal(node)).map(({ name }) => name)
   const deviceOf = (name: string): string => {
-    const { device } = findNode(nodes, name)
-    if (device !== undefined) return device
-    throw new EnvironmentError(`the data folder of ${name} shares its file system with others`)
+    const node = findNode(nodes, name)
+    const refusal = findRefusal(node)
+    if (node.device !== undefined && !refusal) return node.device
+    throw refusal ?? new EnvironmentError(`the data folder of ${name} shares its file system with others`)
   }
   const runPowerScript = (what: string, verb: string, names: readonly string[]): Promise<string> => {
     const pairs = names.flatMap((name) => [locateJail(name), deviceOf(name)])

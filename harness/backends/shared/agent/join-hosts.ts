@@ -80,6 +80,8 @@ export const joinDisks = joinHosts<Disks>({
   restore: 'node',
   changes: 'node',
   probe: 'node',
+  countAffected: 'node',
+  findRefusal: 'node',
   writeRate: 'node',
   loseUnsynced: 'nodes',
   fail: 'nodes',

@@ -26,6 +26,7 @@ export const createSimTraffic = (network: SimNetwork): Traffic => ({
   shape: async (links, shaping) => network.shape(links, shaping),
   clear: async (kind) => network.clear(kind),
   counts: async (kind) => network.counts(kind),
+  countAffected: async (kind) => network.countAffected(kind),
   echo: async (links, options) =>
     links.map((link) => ({ link, sent: options.count, replies: network.echo(link, options) })),
   badChecksums: async () => Object.fromEntries(network.refused),

@@ -43,6 +43,8 @@ interface Shaped {
   /** Keyed by sender, then by receiver. */
   readonly links: ReadonlyMap<string, ReadonlyMap<string, ShapedLink>>
   readonly held: (readonly [Message, sentAt: number])[]
+  /** The echo requests and replies among the packets that it has touched. */
+  echoes: number
 }
 
 interface ShapedLink {
@@ -93,7 +95,7 @@ export class SimNetwork {
       const outgoing = shaped.getOrInsertComputed(from, () => new Map())
       outgoing.set(to, { link, packets: 0, touched: 0, busyUntil: 0, burst: 0 })
     }
-    this.shaped.set(shaping.kind, { shaping, links: shaped, held: [] })
+    this.shaped.set(shaping.kind, { shaping, links: shaped, held: [], echoes: 0 })
   }
 
   /** Ends one kind of shaping, and delivers held messages in their order. */
@@ -106,6 +108,17 @@ export class SimNetwork {
   counts(kind: Shaping['kind']): readonly ShapingCount[] {
     const links = [...(this.shaped.get(kind)?.links.values() ?? [])]
     return links.flatMap((from) => [...from.values()]).map(({ link, packets, touched }) => ({ link, packets, touched }))
+  }
+
+  /** The messages that a kind of shaping has touched, without pings. */
+  countAffected(kind: Shaping['kind']): number {
+    return this.countTouched(kind) - (this.shaped.get(kind)?.echoes ?? 0)
+  }
+
+  private countTouched(kind: Shaping['kind']): number {
+    let sum = 0
+    for (const from of this.shaped.get(kind)?.links.values() ?? []) for (const on of from.values()) sum += on.touched
+    return sum
   }
 
   /** Simulates pings over a link under the current faults, and returns the replies without waiting for them. */
@@ -125,11 +138,13 @@ export class SimNetwork {
         .map((at) => at + this.travelNs(one, at, bits))
     }
     const replies: EchoReply[] = []
+    for (const [kind, shaped] of this.shaped) shaped.echoes -= this.countTouched(kind)
     for (let sequence = 0; sequence < count; sequence++) {
       const sent = now + sequence * gapMs * 1e6
       for (const arrived of crossed(back, crossed(there, [sent])))
         replies.push({ sequence, ms: (arrived - sent) / 1e6, atMs: (arrived - now) / 1e6 })
     }
+    for (const [kind, shaped] of this.shaped) shaped.echoes += this.countTouched(kind)
     return replies.sort((a, b) => a.atMs - b.atMs)
   }
 
@@ -170,9 +185,13 @@ export class SimNetwork {
     if (delay !== undefined) {
       const { ms: mean, jitterMs, distribution } = delay.shaping
       ms += Math.max(0, mean + jitterMs * this.sampleJitter(distribution))
+      delay.on.touched++
     }
     const reorder = this.findShaping('reorder', message)
-    if (reorder !== undefined && this.chance(reorder.shaping.percent)) ms += reorder.shaping.gapMs
+    if (reorder !== undefined && this.chance(reorder.shaping.percent)) {
+      ms += reorder.shaping.gapMs
+      reorder.on.touched++
+    }
     return ms * 1e6 + this.queueNs(message, at, bits)
   }
 
@@ -181,6 +200,7 @@ export class SimNetwork {
     const rate = this.findShaping('rate', message)
     if (rate === undefined) return 0
     const { shaping, on } = rate
+    on.touched++
     on.busyUntil = Math.max(at, on.busyUntil) + (bits / (shaping.kbitS * 1000)) * 1e9
     return on.busyUntil - at
   }

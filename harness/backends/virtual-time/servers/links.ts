@@ -9,7 +9,7 @@ import { addressOf } from './jail.ts'
 
 const DISTRIBUTIONS = ['uniform', 'normal', 'pareto']
 /** In the order of `supervisor/network/network.h`. */
-const PACKET_FAULTS: readonly Shaping['kind'][] = ['loss', 'duplicate', 'reorder']
+const PACKET_FAULTS: readonly Shaping['kind'][] = ['loss', 'duplicate', 'reorder', 'delay', 'hold']
 
 export class Links implements Network {
   private readonly all: readonly Link[]
@@ -64,6 +64,12 @@ export class Links implements Network {
           return { link, packets: held, touched: held }
         }),
       ),
+    countAffected: async (kind) => {
+      const ask = (link: Link) =>
+        this.supervisor.ask('count_affected', { ...this.findEnds(link), kind: PACKET_FAULTS.indexOf(kind) })
+      const answers = await Promise.all((this.shaped.get(kind) ?? []).map(ask))
+      return answers.reduce((sum, { packets }) => sum + packets, 0)
+    },
     echo: (links, options) => Promise.all(links.map((link) => this.echo(link, options))),
     badChecksums: async () => ({}),
     connections: (links) => this.listConnections(links, false),

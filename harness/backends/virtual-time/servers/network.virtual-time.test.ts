@@ -55,6 +55,25 @@ print(s.makefile("rb").read() == bytes(range(256)) * 100000); s.send(b"done")`
   expect(await runPair(client, server)).toEqual(["5.5 b'done' b''", 'True'])
 })
 
+test.each<Shaping>([
+  { kind: 'delay', ms: 10, jitterMs: 0, distribution: 'uniform' },
+  { kind: 'loss', percent: 100 },
+  { kind: 'hold' },
+])('$kind counts the packets of programs, and no echo request', async (shaping) => {
+  const counts: unknown[] = []
+  await runPair('s = connect(); time.sleep(1); s.send(b"x")', 's, _ = accept(); s.recv(1)', async (links, wait) => {
+    await wait(1)
+    await links.traffic.shape(A_TO_B, shaping)
+    await links.traffic.echo(A_TO_B, { count: 5, waitMs: 50 })
+    counts.push(await links.traffic.countAffected(shaping.kind))
+    await wait(1)
+    counts.push(await links.traffic.countAffected(shaping.kind))
+    await links.traffic.clear(shaping.kind)
+  })
+  expect(counts[0]).toBe(0)
+  expect(counts[1]).toBeGreaterThan(0)
+})
+
 test('a new connection waits until a partition has healed', async () => {
   const outputs = await runPair('connect(); print(now())', 'accept()', async (links, wait) => {
     await links.setGrudge({ a: ['b'] })

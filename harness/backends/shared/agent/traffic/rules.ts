@@ -6,7 +6,7 @@
  * Bursts use the kernel's counter (`numgen inc`): of every `period` packets, the first `burst` are dropped.
  */
 import type { Shaping, ShapingCount } from '../../../../plugin/capabilities/traffic.ts'
-import { deleteTables, neighbourDiscoveryRule, parseCounters, replaceTable } from '../nft.ts'
+import { deleteTables, neighbourDiscoveryRule, parseCounters, probePort, replaceTable } from '../nft.ts'
 import { listIpAddresses, type NetworkMember, type ShapingPoint } from './places.ts'
 
 export const lossTable = 'schism_loss'
@@ -25,6 +25,23 @@ export const renderLossScript = (points: readonly ShapingPoint[], loss: Loss): s
       ...buildRules(points, direction, ({ match, link }) => [
         `${match} counter comment "packets ${link}"`,
         `${match} ${matchPercentage(loss)} counter drop comment "touched ${link}"`,
+      ]),
+      '}',
+    ]),
+  )
+
+/** The table that counts the system's packets on the links of one kind of shaping. */
+export const nameCountingTable = (kind: Shaping['kind']): string => `schism_count_${kind}`
+
+/** Counts TCP and UDP, and so no echo requests. A packet that a partition drops has not met the shaping. */
+export const renderCountingScript = (kind: Shaping['kind'], points: readonly ShapingPoint[]): string =>
+  replaceTable(
+    nameCountingTable(kind),
+    hooks.flatMap(({ direction, name }) => [
+      `chain ${name} {`,
+      `type filter hook ${name} priority -250`,
+      ...buildRules(points, direction, ({ match, link }) => [
+        `${match} meta l4proto { tcp, udp } th dport != ${probePort} counter comment "packets ${link}"`,
       ]),
       '}',
     ]),

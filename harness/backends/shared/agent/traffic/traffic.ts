@@ -33,7 +33,9 @@ import {
   deleteDuplicateTablesScript,
   duplicateTable,
   lossTable,
+  nameCountingTable,
   parseCounts,
+  renderCountingScript,
   renderDuplicateScript,
   renderLossScript,
 } from './rules.ts'
@@ -50,6 +52,7 @@ export const createNodeTraffic = (agentOf: AgentLookup, topology: Topology): Tra
   const rules = shapeByRules(agentOf, topology)
   const queues = shapeByQueue(agentOf, topology)
   const disciplines = shapeByQdiscs(agentOf, topology)
+  const counters = countByRules(agentOf, topology)
   let netem: Promise<boolean> | undefined
   const chooseShaper = async (kind: Shaping['kind']): Promise<Shaper> => {
     if (kind === 'loss' || kind === 'duplicate') return rules
@@ -60,8 +63,15 @@ export const createNodeTraffic = (agentOf: AgentLookup, topology: Topology): Tra
     return (await netem) ? disciplines : queues
   }
   return {
-    shape: async (links, shaping) => (await chooseShaper(shaping.kind)).set(links, shaping),
-    clear: async (kind) => (await chooseShaper(kind)).clear(kind),
+    shape: async (links, shaping) => {
+      await (await chooseShaper(shaping.kind)).set(links, shaping)
+      await counters.set(links, shaping)
+    },
+    clear: async (kind) => {
+      await (await chooseShaper(kind)).clear(kind)
+      await counters.clear(kind)
+    },
+    countAffected: counters.count,
     counts: (kind) => (kind === 'hold' ? queues.counts(kind) : rules.counts(kind)),
     echo: (links, options) => measureEchoes(agentOf, topology, links, options),
     badChecksums: () => countBadChecksums(agentOf, topology),
@@ -116,6 +126,37 @@ const shapeByRules = (agentOf: AgentLookup, topology: Topology) => {
       )
       const table = kind === 'loss' ? lossTable : duplicateTable
       return (await Promise.all(listed)).flatMap((json) => parseCounts(json, table))
+    },
+  }
+}
+
+/** Counts the system's own packets on shaped links. A user's hosts get no further rules, and so have no count. */
+const countByRules = (agentOf: AgentLookup, topology: Topology) => {
+  const counting = new Map<Shaping['kind'], readonly NetworkMember[]>()
+  const nft = (member: NetworkMember, words: readonly string[], script?: string): Promise<string> =>
+    agentOf(member).runIn(member.pid, ['nft', ...words], script)
+  const clear = async (kind: Shaping['kind']): Promise<void> => {
+    const script = deleteTables([nameCountingTable(kind)])
+    await Promise.all((counting.get(kind) ?? []).map((member) => nft(member, ['-f', '-'], script)))
+    counting.delete(kind)
+  }
+  return {
+    clear,
+    set: async (links: readonly Link[], { kind }: Shaping): Promise<void> => {
+      if (topology.scope) return
+      await clear(kind)
+      const points = [...groupByNode(arrivalsOf(links, topology))]
+      counting.set(
+        kind,
+        points.map(([member]) => member),
+      )
+      await Promise.all(points.map(([member, own]) => nft(member, ['-f', '-'], renderCountingScript(kind, own))))
+    },
+    count: async (kind: Shaping['kind']): Promise<number | undefined> => {
+      const table = nameCountingTable(kind)
+      const lists = counting.get(kind)?.map((member) => nft(member, ['-j', 'list', 'table', 'inet', table]))
+      const counts = lists && (await Promise.all(lists)).flatMap((json) => parseCounts(json, table))
+      return counts?.reduce((sum, { packets }) => sum + packets, 0)
     },
   }
 }

@@ -88,7 +88,8 @@ int check_disk(const Disk *disk, long growth) {
 /* Like `check_disk`, and takes the space. A negative growth frees space. */
 static int take_room(Disk *disk, long growth) {
   int error = check_disk(disk, growth);
-  if (!error && disk->is_full) disk->room -= growth;
+  if (error) disk->refused++;
+  else if (disk->is_full) disk->room -= growth;
   return error;
 }
 
@@ -111,6 +112,7 @@ long find_transfer_time(const Disk *disk, long bytes) {
 
 /* Returns when a slow disk has written these bytes, after those of earlier syncs. */
 long reserve_transfer(Disk *disk, long bytes) {
+  disk->slowed += disk->rate > 0;
   return disk->busy_until = later(now(), disk->busy_until) + find_transfer_time(disk, bytes);
 }
 

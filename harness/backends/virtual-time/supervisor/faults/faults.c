@@ -41,11 +41,13 @@ SERVE(add_disk) {
 
 SERVE(stall_disk) {
   find_disk(in.node)->is_stalled = in.is_on;
+  if (in.is_on) find_disk(in.node)->refused = 0;
   wake_held_threads(in.node);
 }
 
 SERVE(fail_disk) {
   find_disk(in.node)->is_failing = in.is_on;
+  if (in.is_on) find_disk(in.node)->refused = 0;
   wake_held_threads(in.node);
 }
 
@@ -53,13 +55,14 @@ SERVE(fill_disk) {
   Disk *disk = find_disk(in.node);
   disk->is_full = in.is_on;
   disk->room = 0;
+  if (in.is_on) disk->refused = 0;
   wake_held_threads(in.node);
 }
 
 SERVE(throttle_disk) {
   Disk *disk = find_disk(in.node);
   disk->rate = in.bytes_per_second;
-  disk->busy_until = 0;
+  disk->busy_until = disk->slowed = 0;
   wake_held_threads(in.node);
 }
 
@@ -73,6 +76,11 @@ SERVE(write_back) {
 ANSWER(probe_disk) {
   out->error = check_disk(find_disk(in.node), in.size);
   out->duration = find_transfer_time(find_disk(in.node), in.size);
+}
+
+ANSWER(count_disk_calls) {
+  out->refused = find_disk(in.node)->refused;
+  out->slowed = find_disk(in.node)->slowed;
 }
 
 /* The seed decides what survives, unless there is a list. */

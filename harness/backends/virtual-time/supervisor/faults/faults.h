@@ -101,9 +101,10 @@ typedef struct {
   Unsynced log;
   long next_write_back;
   bool is_stalled, is_failing, is_full;
-  long room;       /* the bytes that were freed since the disk became full */
-  long rate;       /* bytes per second; 0 if there is no limit */
-  long busy_until; /* when the syncs so far are done, at that rate */
+  long room;            /* the bytes that were freed since the disk became full */
+  long rate;            /* bytes per second; 0 if there is no limit */
+  long busy_until;      /* when the syncs so far are done, at that rate */
+  long refused, slowed; /* the node's calls since the last such fault began */
   unsigned power_failures;
   Bytes last_loss; /* describes the last power failure, if a plan has chosen its state */
 

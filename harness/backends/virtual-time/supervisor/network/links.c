@@ -64,6 +64,7 @@ static bool hits(PacketFault *fault, long burst) {
 long draw_latency(Link *link) {
   long usual = MIN_LATENCY + next_random(&schedule_random) % (MAX_LATENCY - MIN_LATENCY);
   long delay = link->delay ? link->delay + link->jitter * draw_jitter(link->distribution) : 0;
+  link->delayed += link->delay > 0;
   PacketFault *reordering = &link->faults[REORDERING];
   return usual + later(0, delay) + (hits(reordering, 1) ? reordering->extent : 0);
 }
@@ -95,14 +96,14 @@ long measure_round_trip(const Node *from, const Node *to, long *answers) {
 SERVE(cut_link) {
   Link *link = find_link(in.from, in.to);
   link->is_cut = in.is_on;
-  link->dropped = 0;
+  link->dropped = link->echoes[CUTTING] = 0;
 }
 
 SERVE(hold_link) {
   Link *link = find_link(in.from, in.to);
   if (link->is_held && !in.is_on) release_link(link);
   link->is_held = in.is_on;
-  link->held = 0;
+  link->held = link->echoes[HOLDING] = 0;
 }
 
 SERVE(delay_link) {
@@ -110,10 +111,24 @@ SERVE(delay_link) {
   link->delay = in.delay;
   link->jitter = in.jitter;
   link->distribution = in.distribution;
+  link->delayed = link->echoes[DELAYING] = 0;
 }
 
 SERVE(disturb_link) {
-  find_link(in.from, in.to)->faults[in.kind] = (PacketFault){in.rate, in.extent};
+  Link *link = find_link(in.from, in.to);
+  link->faults[in.kind] = (PacketFault){in.rate, in.extent};
+  link->echoes[in.kind] = 0;
+}
+
+static long count_touched(const Link *link, LinkFaultKind kind) {
+  if (kind == DELAYING) return link->delayed;
+  if (kind == HOLDING) return link->held;
+  return kind == CUTTING ? link->dropped : link->faults[kind].touched;
+}
+
+ANSWER(count_affected) {
+  const Link *link = find_link(in.from, in.to);
+  out->packets = count_touched(link, in.kind) - link->echoes[in.kind];
 }
 
 ANSWER(count_packets) {
@@ -125,7 +140,7 @@ ANSWER(count_packets) {
 ANSWER(read_link) {
   const Link *link = find_link(in.from, in.to);
   out->is_cut = link->is_cut;
-  out->dropped = link->dropped;
+  out->dropped = link->dropped - link->echoes[CUTTING];
   out->held = link->held;
 }
 
@@ -135,4 +150,17 @@ ANSWER(count_messages) {
   out->unprompted = link->unprompted;
 }
 
-ANSWER(echo) { out->round_trip = measure_round_trip(in.from, in.to, &out->answers); }
+/* Subtracts or adds what the faults have touched so far, both ways. */
+static void tally_echoes(const Node *from, const Node *to, long sign) {
+  Link *there = find_link(from, to), *back = find_link(to, from);
+  for (LinkFaultKind kind = 0; kind < LINK_FAULT_KINDS; kind++) {
+    there->echoes[kind] += sign * count_touched(there, kind);
+    back->echoes[kind] += sign * count_touched(back, kind);
+  }
+}
+
+ANSWER(echo) {
+  tally_echoes(in.from, in.to, -1);
+  out->round_trip = measure_round_trip(in.from, in.to, &out->answers);
+  tally_echoes(in.from, in.to, 1);
+}

@@ -76,7 +76,9 @@ size_t find_cut(Bytes message, MessagePlace place);
 
 /* links.c */
 typedef enum { UNIFORM, NORMAL, PARETO } Distribution;
-typedef enum { LOSS, DUPLICATION, REORDERING } PacketFaultKind;
+/* The first three have a `PacketFault`. */
+typedef enum { LOSS, DUPLICATION, REORDERING, DELAYING, HOLDING, CUTTING } LinkFaultKind;
+#define LINK_FAULT_KINDS (CUTTING + 1)
 typedef struct {
   long rate;             /* in packets per million */
   long extent;           /* the packets in a burst of losses, or how long a reordered one waits */
@@ -90,7 +92,9 @@ typedef struct {
   long dropped, held;        /* packets since it was last cut or held */
   long messages, unprompted; /* see `count_message` */
   PacketFault faults[3];
-  long slicing, sliced; /* a `Slicing`, and the packets that it has changed */
+  long delayed;                  /* packets since its delay was set */
+  long echoes[LINK_FAULT_KINDS]; /* schism's own among the packets that each fault has touched */
+  long slicing, sliced;          /* a `Slicing`, and the packets that it has changed */
 } Link;
 Link *find_link(const Node *from, const Node *to);
 void note_receipt(const Node *node);
