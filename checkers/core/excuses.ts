@@ -132,6 +132,16 @@ export const excuses = {
     needs: 'later reads that show it, and nothing wrong after that',
     isForFailure: true,
   },
+  expired: {
+    says: 'the test failed after a long idle time, as if something was meant to expire',
+    needs: 'the same calls in turn and without faults fail after more idle time, and pass without any; no crash',
+    isForFailure: true,
+  },
+  suspended: {
+    says: 'a node failed after schism had suspended all nodes, to let them get old',
+    needs: 'a shorter suspension does the same, and a run without one does not, within two million system calls',
+    isForFailure: true,
+  },
   'masked-field': {
     says: 'a field of a visit was compared only by its type',
     needs: 'runs without faults in which its value varies',

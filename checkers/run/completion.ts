@@ -9,6 +9,7 @@ import { fieldsOf } from '../core/js-values.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
+import { describeIdleTime, findIdleTime } from './expiry.ts'
 
 export const completionChecker: Checker = (history) => {
   const phase = findObservations(history, 'phase').at(-1)?.phase
@@ -26,7 +27,9 @@ export const completionChecker: Checker = (history) => {
     const reason = `none of the ${pluralize(attempts, 'final read')} was answered`
     return { valid: 'unknown', code: 'no-final-reads', reason }
   }
+  const idle = findIdleTime(history)
   const notes = [
+    ...(idle ? [`until ${formatTime(idle.time)}, ${describeIdleTime(idle)}`] : []),
     ...(readsKeys && keysRead < keys ? [`the final reads covered only ${keysRead} of ${pluralize(keys, 'key')}`] : []),
     ...(silentNodes.length > 0 ? [`no final read was answered at ${silentNodes.join(', ')}`] : []),
   ]

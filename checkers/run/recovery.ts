@@ -17,6 +17,7 @@ import { runRules } from '../rules/run.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { findObservations, formatEpisodeName, readEpisodes, type TimedObservation } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
+import { findIdleTime, formatAge } from './expiry.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 import { excuseStoppedActions, listStoppedActions } from './stopped-actions.ts'
@@ -118,7 +119,8 @@ const judgeGap = (history: History, probe: Probe): Verdict | undefined => {
  */
 const judgeActions = (history: History): Verdict | undefined => {
   const stopped = listStoppedActions(history)
-  const [control] = findObservations(history, 'control')
+  const [young] = findObservations(history, 'young-control')
+  const control = young ?? findObservations(history, 'control')[0]
   const faults = readEpisodes(history).length
   const working = Array.isArray(control?.working) ? control.working : []
   const broken = stopped.find(({ name }) => working.includes(name))
@@ -133,7 +135,10 @@ const judgeActions = (history: History): Verdict | undefined => {
   const lastOk = calls.findLastIndex(({ outcome }) => outcome === 'ok')
   const proof = new Set([calls[lastOk], calls[lastOk + 1], calls.at(-1)])
   const ops = [...proof].flatMap((call) => call?.invoke.index ?? [])
-  const summary = `after ${pluralize(faults, 'healed fault')}, ${description}. In the same run without faults, it still works`
+  const [cause, lack] = young
+    ? [`${formatAge(findIdleTime(history)?.forS ?? 0)} of idling`, 'that']
+    : [pluralize(faults, 'healed fault'), 'faults']
+  const summary = `after ${cause}, ${description}. In the same run without ${lack}, it still works`
   return { valid: false, anomalies: [{ type: 'no-progress', summary, ops }] }
 }
 

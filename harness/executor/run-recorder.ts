@@ -2,7 +2,8 @@
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { fieldsOf } from '../../checkers/core/js-values.ts'
-import type { CallChoices, Json, Observation } from '../../checkers/shared/fault-events.ts'
+import { createPlanClock } from '../../checkers/run/expiry.ts'
+import type { CallChoices, Json, Observation, TimedObservation } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { mapStrings } from '../base/foreign-text.ts'
 import { maskVariables } from '../base/secrets.ts'
@@ -23,6 +24,7 @@ export class RunRecorder {
   private start = 0
   private lastCall = 0
   private finalCallS: number | undefined
+  private idle: TimedObservation<'idle'> | undefined
 
   /** @param threads the number of client threads */
   constructor(private readonly threads: number) {}
@@ -51,6 +53,7 @@ export class RunRecorder {
   finish(faultS = -Infinity): Recording {
     const writers = new Set<string>()
     const needed = this.events.filter(({ event, time }) => {
+      if (this.findIdleS(time) !== undefined) return false
       if (!('changes' in event) || time <= this.start || this.toSeconds(time) >= faultS) return true
       if (writers.has(event.node)) return false
       if (event.type === 'sync') writers.add(event.node)
@@ -60,6 +63,7 @@ export class RunRecorder {
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
     return {
       startS: this.start / 1e9,
+      ...this.describeIdleTime(),
       ...omitUndefined({ finalCallS: this.finalCallS }),
       endS: this.toSeconds(this.lastCall),
       events: events.sort(byTime),
@@ -67,10 +71,27 @@ export class RunRecorder {
     }
   }
 
+  private describeIdleTime(): Pick<Recording, 'idle'> {
+    if (this.idle === undefined) return {}
+    const { kind: _, time: __, ...idle } = this.idle
+    const events = this.events.flatMap(({ event, time }) => {
+      const at = this.findIdleS(time)
+      return at === undefined ? [] : { ...event, at }
+    })
+    return { idle: { ...idle, events } }
+  }
+
+  /** How long the system had idled at this time, s. Undefined if it did not idle then. */
+  private findIdleS(time: number): number | undefined {
+    const idleS = this.idle && time < this.idle.time ? this.idle.forS - (this.idle.time - time) / 1e9 : 0
+    return idleS > 0 ? idleS : undefined
+  }
+
   private noteObservation({ value, time }: HistoryEvent): void {
     const seen = value as Observation | undefined
     if (seen?.kind === 'choices') this.choices.set(seen.operation, seen.choices)
     if (seen?.kind === 'checkpoint') this.record({ type: 'checkpoint' }, time)
+    if (seen?.kind === 'idle') this.idle = { ...seen, time }
     if (seen?.kind !== 'phase') return
     this.isInMainPhase = seen.phase === 'main'
     if (this.isInMainPhase) this.start = time
@@ -98,6 +119,6 @@ export class RunRecorder {
   }
 
   private toSeconds(time: number): number {
-    return (time - this.start) / 1e9
+    return createPlanClock(this.start, this.idle)(time)
   }
 }

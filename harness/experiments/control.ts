@@ -1,5 +1,6 @@
 /** A control is the same run without its faults, or without some. It shows what they have caused. */
 import type { History } from '../../checkers/core/history/history.ts'
+import { readPlanClock } from '../../checkers/run/expiry.ts'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
 import { listFinishedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { listWorkingActions } from '../../checkers/run/stopped-actions.ts'
@@ -27,7 +28,7 @@ export function* observeControl(run: RunRecord, history: History): Experiment<Ex
   if (!backendTraits[run.backend].isDeterministic || run.schedule.episodes.length === 0) return []
   const lastQueryNs = [...history.operations()].at(-1)?.invoke.time ?? 0
   const lastNs = Math.max(lastQueryNs, findPhaseStart(history, 'final') ?? 0)
-  const timeLimitS = Math.max(run.timeLimitS, Math.ceil((lastNs - findPhaseStart(history, 'main')!) / 1e9))
+  const timeLimitS = Math.max(run.timeLimitS, Math.ceil(readPlanClock(history)(lastNs)))
   const { load: _, maxSystemCalls: __, ...rest } = run.schedule
   const control = withoutFaults({ ...run, timeLimitS, schedule: { ...rest, quiet: [{ at: 0, for: timeLimitS }] } })
   return yield* ask({ run: control, purpose: 'the same run without its faults', read: readControl })

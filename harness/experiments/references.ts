@@ -7,7 +7,7 @@ import { NOT_RUN, type ReferenceResult } from '../../checkers/data-types/invaria
 import { type ReferenceRequest, SHIFTED_SEED } from '../../checkers/data-types/invariants/visits/variants.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../results/contracts/outcome.ts'
-import type { RunRecord } from '../../results/contracts/run.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
 import { SHIFT_COUNTERS } from '../plugin/test.ts'
 import { allowsExtraWait } from '../run/generators/patience.ts'
@@ -48,6 +48,8 @@ const planReference = ({ quietTimeS: _, ...run }: RunRecord, request: ReferenceR
 
 /** An executed run. `reasons` says what has gone wrong around it. */
 export interface Executed {
+  /** Only the runs that explain an idle time have checkers. */
+  readonly verdict: VerdictRecord
   readonly history: History
   readonly reasons: readonly Reason[]
 }

@@ -1,6 +1,7 @@
 /** A summary of a history for hunts and the minimizer. It is small enough to pass between processes. */
 
 import type { History } from '../../checkers/core/history/history.ts'
+import { readPlanClock } from '../../checkers/run/expiry.ts'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
 import {
   type Episode,
@@ -104,12 +105,12 @@ const isDuring = (time: number, { installedAt, healedAt }: Episode): boolean =>
   time >= installedAt! && time < (healedAt ?? Number.POSITIVE_INFINITY)
 
 const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
-  const begun = findPhaseStart(history, 'main') ?? 0
+  const toPlanS = readPlanClock(history)
   const starts = new Map<number, number>()
   return [...history.nemesis()].flatMap(({ time, value }) => {
     const record = (value ?? {}) as FaultRecord
     const { phase, episode } = record
-    const at = (time - begun) / 1e9
+    const at = toPlanS(time)
     if (phase === 'inject') starts.set(episode, at)
     if (record.phase === 'injected' && record.waitMs) starts.set(episode, starts.get(episode)! + record.waitMs / 1000)
     const from = starts.get(episode)
@@ -120,13 +121,14 @@ const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
 const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
   const begun = findPhaseStart(history, 'main') ?? 0
   const over = findPhaseStart(history, 'recovery') ?? Number.POSITIVE_INFINITY
+  const toPlanS = readPlanClock(history)
   const choices = new Map(findObservations(history, 'choices').map((one) => [one.operation, one.choices]))
   return [...history.operations()]
     .map(({ invoke }) => invoke)
     .filter(({ time }) => time >= begun && time < over)
     .map(({ index, time, process, f, key, value }) => ({
       index,
-      at: (time - begun) / 1e9,
+      at: toPlanS(time),
       thread: (process as number) % concurrency,
       f,
       ...(key === undefined ? {} : { key: key as string | number }),

@@ -2,6 +2,7 @@
  * What the supervisor has seen inside one run on virtual time. The systematic search (`search/sweep/`) records a small
  * run, asks each fault where it could have acted, and repeats the run once for each of these points.
  */
+import type { IdleTime } from '../../checkers/shared/departures.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { DiskChange } from './capabilities/disks.ts'
@@ -93,7 +94,15 @@ export interface RecordedOperation extends PlannedCall {
   readonly isRetry?: true
 }
 
+/** The idle time of a plan. The other times of its recording are those of the plan, whose clock has stopped. */
+export interface RecordedIdleTime extends IdleTime {
+  readonly atS: number
+  /** Their times count from the start of the idle time. */
+  readonly events: readonly Timed<RecordedEvent>[]
+}
+
 export interface Recording {
+  readonly idle?: RecordedIdleTime
   /** How long the cluster took to start, s. */
   readonly startS?: number
   /** When the first call after the main phase began, s. */

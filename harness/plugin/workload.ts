@@ -43,6 +43,8 @@ export interface Plan<C extends Call = Call> {
    * system serves.
    */
   readonly endsWithFinalCalls?: true
+  /** Set if the clients may get their credentials only once. When those expire, any call may fail in any way. */
+  readonly mayLogIn?: boolean
   /** Called with every client event, for final reads that depend on which writes were acknowledged. */
   observe?(event: HistoryEvent<C>): void
   /**

@@ -6,6 +6,7 @@ import { type Ending, looksLikeCrash } from '../../checkers/run/exit-excuses.ts'
 import type { RunRecord } from '../../results/contracts/run.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
+import type { Idling } from '../backends/idling.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
@@ -17,6 +18,7 @@ import { withReadsAfterCrashes } from './crash-reads.ts'
 import { type Gate, withIdleThreads } from './gate.ts'
 import { script, stream } from './generators/index.ts'
 import { staggerInBursts } from './generators/limits.ts'
+import { passIdleTime, withIdleAsCheckpoint } from './idle.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
 import type { Injector } from './schedule/injector.ts'
 import type { Triggers } from './schedule/triggers.ts'
@@ -29,6 +31,8 @@ export interface ClientsContext {
   readonly interpreter: Interpreter<Call>
   readonly injector: Injector
   readonly triggers: Triggers
+  readonly cluster: RunningCluster & Idling
+  readonly recorder: Recorder
   /** The keys that clients have used so far. */
   readonly keys: ReadonlySet<Key>
   /** The processes that have ended by themselves so far. */
@@ -178,13 +182,20 @@ const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, f
   return interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
 }
 
-const runInTurn = async ({ run, plan, clock, interpreter, signal }: ClientsContext): Promise<void> => {
+const runInTurn = async (context: ClientsContext): Promise<void> => {
+  const { run, plan, clock, interpreter, signal } = context
   let lastS = 0
+  let { idle } = run.schedule
   for (const { at, maxWait: _, thread, ...call } of run.schedule.calls!) {
+    if (idle && at >= idle.at) {
+      await passIdleTime(context)
+      idle = undefined
+    }
     const step = { at: Math.round(seconds(at - lastS)), thread, call }
     await interpreter.run(withReplayedChoices(script([step]), plan), signal)
     lastS = at
   }
+  if (idle) await passIdleTime(context)
   const endS = Math.max(lastS, ...(run.schedule.quiet ?? []).map((one) => one.at + one.for))
   await sleep(clock, Math.ceil(seconds(endS - lastS)), signal)
 }
@@ -192,15 +203,19 @@ const runInTurn = async ({ run, plan, clock, interpreter, signal }: ClientsConte
 const runScript = async (context: ClientsContext): Promise<void> => {
   const { run, clock, injector, exits, signal } = context
   let fromS = 0
-  for (const checkpoint of run.schedule.checkpoints ?? []) {
+  for (const checkpoint of withIdleAsCheckpoint(run.schedule).checkpoints ?? []) {
     const due = sleep(clock, Math.ceil(seconds(checkpoint - fromS)), signal)
     await Promise.all([runSection(context, fromS, checkpoint), injector.awaitEpisodesBefore(checkpoint), due])
+    fromS = checkpoint
+    if (run.schedule.idle) {
+      await passIdleTime(context)
+      continue
+    }
     // A restarted service passes the checkpoint, and the later faults would only hide which one has crashed it.
     const isSound =
       !exits.some(looksLikeCrash) && (await passCheckpoint(context, injector.mayDropWorkAfter(checkpoint)))
     if (!isSound || exits.some(looksLikeCrash)) return
     injector.resume(checkpoint)
-    fromS = checkpoint
   }
   const begun = clock.now() - seconds(fromS)
   await runSection(context, fromS, Infinity)

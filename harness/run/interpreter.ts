@@ -166,6 +166,11 @@ export class Interpreter<C extends Call> {
 
   async close(): Promise<void> {
     for (const thread of this.threads) thread.cancelTimeout?.()
+    await this.disconnect()
+  }
+
+  /** Closes the clients. The next call of each thread opens a new one. */
+  async disconnect(): Promise<void> {
     await Promise.all(this.threads.map((thread) => this.closeClient(thread)))
   }
 

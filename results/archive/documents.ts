@@ -108,11 +108,21 @@ const levelCoverage = z.object({
 })
 export type LevelCoverage = z.infer<typeof levelCoverage>
 
+const systemAge = z.object({
+  oldestS: z.number().describe('the greatest age of the system in any run'),
+  awakeS: z.number().describe('the greatest age that it reached without a suspension of all nodes'),
+  timers: z.number().describe('the timers just before which calls have begun'),
+  unreached: z.number().describe('the requests and syncs that came only while it idled, and got no fault'),
+  expiredS: z.number().exactOptional().describe('the idle time after which the test failed without faults'),
+})
+export type SystemAge = z.infer<typeof systemAge>
+
 /** `calls` have succeeded in a small run of their own. `bounds` are the limits of the search, as phrases. */
 const sweepScope = z.object({
   calls: texts,
   otherCalls: texts.describe('those that no small run has tested'),
   bounds: texts,
+  age: systemAge.exactOptional(),
 })
 export type SweepScope = z.infer<typeof sweepScope>
 

@@ -161,6 +161,9 @@ export const toPlannedCall = ({ thread, f, key, value, choices }: PlannedCall, a
   ...(choices && { choices }),
 })
 
+/** Thirty days. Times in ns are exact for a hundred. */
+const MAX_IDLE_S = 30 * 86_400
+
 /** A fault schedule, as `--plan FILE` reads it and `run.json` keeps it. */
 export const schedule = z.strictObject({
   system: z.string().exactOptional(),
@@ -184,6 +187,17 @@ export const schedule = z.strictObject({
    * If it does not, the main phase ends there.
    */
   checkpoints: z.array(z.number().positive()).exactOptional(),
+  /**
+   * For a plan with `calls`. At `at`, its clock stops, the clients disconnect, and the system idles for `for`; s. On
+   * virtual time, a system that polls is suspended for a part of that, unless it `staysAwake`.
+   */
+  idle: z
+    .strictObject({
+      at: z.number().nonnegative(),
+      for: z.number().positive().max(MAX_IDLE_S),
+      staysAwake: z.literal(true).exactOptional(),
+    })
+    .exactOptional(),
   /** For a plan with `calls`: its clock stops during each of them, so that none overlaps another. */
   inTurn: z.literal(true).exactOptional(),
   /** Calls whose thread is busy until the time limit are made after it. `--plan` sets this. */

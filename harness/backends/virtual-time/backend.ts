@@ -40,7 +40,8 @@ export const virtualTimeBackend: Backend = {
   open: async (run, { source, program }, { controls, memory, advise }) => {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
-    const { seed, timeLimitS, diskRules = 'ext4' } = run
+    const { seed, diskRules = 'ext4' } = run
+    const timeLimitS = run.timeLimitS + (run.schedule.idle?.for ?? 0)
     const journal = memory?.keep((await import('./journal.ts')).Journal)
     const startDate = run.startDate === undefined ? undefined : new Date(run.startDate)
     const settings = { seed, timeLimitS, startDate, diskRules, controls, journal, advise }

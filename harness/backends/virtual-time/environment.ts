@@ -8,11 +8,13 @@ import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { whyNotSupportedLinux } from '../../base/platform.ts'
 import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { RunControls } from '../controls.ts'
+import type { Idling } from '../idling.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import { Capture } from './capture/capture.ts'
 import { ExecutedCodeTracker } from './code/watch.ts'
 import { KernelDifferenceLog } from './differences.ts'
+import { letIdle } from './idle.ts'
 import { listWithheldFiles } from './in-engine/controller.ts'
 import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
@@ -145,7 +147,7 @@ const followPhases = (
   cluster: RunningCluster,
   world: World,
   { onCost, maxSystemCalls }: RunControls,
-): RunningCluster => ({
+): RunningCluster & Idling => ({
   ...cluster,
   down: () => {
     onCost?.(world.supervisor.cost)
@@ -157,6 +159,12 @@ const followPhases = (
     if (parts.length > 0) observe({ kind: 'left-out', excuse: 'left-out-file', parts })
   },
   awaitIdle: () => awaitIdle(world),
+  letIdle: (request) =>
+    letIdle(
+      world,
+      cluster.nodes.map(({ name }) => name),
+      request,
+    ),
   allowLongerRun: () => maxSystemCalls !== undefined && limitWork(world, LONGER_RUN_FACTOR * maxSystemCalls),
   // A run begins to watch its nodes when the cluster is set up.
   watchNodes: (observe) => {

@@ -107,6 +107,7 @@ export const planTest = (test: TestWithActions, random: Random, waits: Waits, se
   let probe: ActionProbe | undefined
   const plan: Plan = {
     generator: generateCalls(sources, random, log),
+    mayLogIn: test.setup !== undefined,
     observe: (event) => log.end(event),
     slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),
     guard: (client) => log.unwrap(client),

@@ -146,7 +146,10 @@ const checkTrigger = (
   }
 }
 
-const checkCheckpoints = (source: string, { checkpoints = [], calls }: Schedule): void => {
+const checkCheckpoints = (source: string, { checkpoints = [], calls, idle }: Schedule): void => {
+  if (idle && calls === undefined)
+    throw new UsageError(`${source}: idle: found no "calls", expected a plan that lists them`)
+  if (idle && checkpoints.length > 0) throw new UsageError(`${source}: found "idle" and "checkpoints", expected one`)
   if (checkpoints.length > 0 && calls === undefined)
     throw new UsageError(`${source}: checkpoints: found no "calls", expected a plan that lists them`)
   if (checkpoints.some((at, nth) => at <= (checkpoints[nth - 1] ?? 0)))

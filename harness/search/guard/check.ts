@@ -220,9 +220,14 @@ class FindingSearch {
   }
 
   private async recordCalls(): Promise<{ readonly sample: RunRecord; readonly recording: RunResult['recording'] }> {
-    const { calls = [], start = 'idle' } = this.plan.schedule
+    const { calls = [], start = 'idle', idle } = this.plan.schedule
     const timeLimitS = Math.ceil((calls.at(-1)?.at ?? 0) + WATCH_S.usual)
-    const sample = { ...this.plan, faults: [], timeLimitS, schedule: { start, episodes: [], calls } }
+    const sample = {
+      ...this.plan,
+      faults: [],
+      timeLimitS,
+      schedule: { start, episodes: [], calls, ...(idle && { idle }) },
+    }
     return { sample, recording: (await this.executeAll([sample]))[0]?.recording }
   }
 
@@ -237,7 +242,7 @@ class FindingSearch {
     const sweep = new Sweep(new Knowledge(hunt, finding.target.catalog), { weigh: (task) => this.weigh(task) })
     if (sent.length > 0 && sent.every(({ outcome }) => outcome !== 'ok'))
       this.reasons.push({ code: 'undecided', message: 'none of its calls succeeds any more, even without a fault' })
-    if (recording && !unsent) sweep.explore(sample, recording, true, listCallSets(recording.calls))
+    if (recording && !unsent) sweep.explore(sample, recording, true, listCallSets(recording.calls, plan.schedule.idle))
     await this.execute({
       hasEnded: () => sweep.agenda.level === undefined,
       next: () => {

@@ -2,7 +2,7 @@
 
 import { type RunRecord, runSpec } from '../../../results/contracts/run.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
-import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
+import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
@@ -33,6 +33,7 @@ export const stretch = (run: RunRecord, wanted: number): RunRecord => {
     schedule: {
       ...schedule,
       episodes: episodes.map((one) => ({ ...one, for: scale(one.for), ...(one.at && { at: scale(one.at) }) })),
+      ...(schedule.idle && { idle: { ...schedule.idle, at: scale(schedule.idle.at) } }),
       ...(calls && { calls: calls.map((call) => ({ ...call, at: scale(call.at) })) }),
     },
   }
@@ -41,7 +42,7 @@ export const stretch = (run: RunRecord, wanted: number): RunRecord => {
 /**
  * The same faults under the whole workload. A repeated fault acts ten times as often, because a pool may have grown.
  */
-export const addLoad = ({ schedule: { calls: _, ...schedule }, ...run }: RunRecord): RunRecord => {
+export const addLoad = ({ schedule: { calls: _, idle: __, ...schedule }, ...run }: RunRecord): RunRecord => {
   const repeat = (episode: PlannedEpisode): PlannedEpisode => {
     const { times } = readRequestPlan(episode.plan)
     return times ? withRequestPlan(episode, { times: Math.min(1000, 10 * times) }) : episode
@@ -110,14 +111,16 @@ export const toHunt = (run: RunRecord): Hunt => {
  * Puts each call under test in turn, between all the others. Each later call of another client is a rival. Two
  * neighbours that could have begun in the other order also do so.
  */
-export const listCallSets = (calls: readonly RecordedOperation[]): readonly CallSet[] => {
+export const listCallSets = (calls: readonly RecordedOperation[], idle?: Schedule['idle']): readonly CallSet[] => {
+  const young = calls.filter(({ at }) => at < (idle?.at ?? Infinity)).length
   const setUp = calls.length > 0 && calls[0]!.choices === undefined ? findSetupCalls(calls) : []
   const toSet = (order: readonly RecordedOperation[], nth: number): CallSet => {
     const [call, after] = [order[nth]!, order.slice(nth + 1)]
     const mayRace = (other: RecordedOperation) =>
       other.thread !== call.thread && !order.slice(nth).some((one) => isOrigin(one, other)) && !setUp.includes(call)
     const rivals = after.filter(mayRace).map((rival) => ({ call: rival, isRelated: true }))
-    return { readyS: 0, before: order.slice(0, nth), call, rivals, after, rank: 0 }
+    const aged = idle && nth >= young && { idle: { nth: young, for: idle.for } }
+    return { readyS: 0, before: order.slice(0, nth), call, rivals, after, rank: 0, ...aged }
   }
   return calls.flatMap((call, nth) => {
     const [set, next] = [toSet(calls, nth), calls[nth + 1]]

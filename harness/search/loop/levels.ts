@@ -3,6 +3,7 @@
 import type { LevelCoverage, SweepScope, UnitCoverage } from '../../../results/archive/documents.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import { tally } from '../../../results/tally.ts'
+import { describeAge } from '../sweep/age.ts'
 import { LEVELS, type Level, type SweepQueue, toGoalKey } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import type { Sweep } from '../sweep/sweep.ts'
@@ -101,7 +102,7 @@ const describeScope = (sweep: Sweep, units: readonly UnitCoverage[]): SweepScope
     ...units.flatMap(({ unit }) => BOUNDS[unit] ?? []),
     ...((faults ?? withoutFaults) ? [`only ${sweep.faults.join(', ')}`] : []),
   ]
-  return { calls, otherCalls: names.filter((name) => !calls.includes(name)), bounds }
+  return { calls, otherCalls: names.filter((name) => !calls.includes(name)), bounds, age: sweep.age.summarize() }
 }
 
 /** @example '34 kinds of requests' */
@@ -168,4 +169,5 @@ export const describeLevels = (levels: readonly LevelCoverage[], scope: SweepSco
       ]
     : []),
   `  bounds: ${scope.bounds.join('; ')}`,
+  ...(scope.age ? [`  ${describeAge(scope.age)}`] : []),
 ]

@@ -1,5 +1,6 @@
 /** Tries a finding from virtual time under other conditions, so that the report can say what it depends on. */
 
+import { formatAge } from '../../../checkers/run/expiry.ts'
 import { backendTraits } from '../../../results/contracts/backends.ts'
 import { listErrorReasons } from '../../../results/contracts/outcome.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
@@ -70,6 +71,8 @@ const tryInRealTime = async (
 ): Promise<ConfirmationResult> => {
   const isProgram = !backendTraits[backend].runsImages
   const place = isProgram ? 'in real time' : 'in containers'
+  const { for: idleS = 0 } = run.schedule.idle ?? {}
+  if (1000 * idleS > TRIAL_MS) return { message: `not tried ${place}: the system must idle for ${formatAge(idleS)}` }
   // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not
   // lead this time.
   const episodes = !isProgram && activity?.isLeaderInferred ? listAsExecuted(executed) : run.schedule.episodes

@@ -177,12 +177,29 @@ const startCold: MinimizerPass = async (minimizer) => {
   minimizer.best = (await minimizer.find([{ ...run, schedule: { ...run.schedule, start: 'idle' } }])) ?? minimizer.best
 }
 
+/** The idle times that a finding may need, s. Each lies a little beyond a usual lifetime. */
+const IDLE_TIMES_S = [65, 330, 930, 1830, 3660]
+
+/** Many bugs that an old system shows need no age, or less. */
+const startYounger: MinimizerPass = async (minimizer) => {
+  const { run } = minimizer.best
+  const { idle, ...schedule } = run.schedule
+  if (idle === undefined) return
+  const shorter = IDLE_TIMES_S.filter((s) => s < 0.9 * idle.for).map((s) => ({
+    ...schedule,
+    idle: { ...idle, for: s },
+  }))
+  const runs = [schedule, ...shorter].map((one) => ({ ...run, schedule: one }))
+  minimizer.best = (await minimizer.find(runs)) ?? minimizer.best
+}
+
 export const exactStrategy: MinimizerStrategy = {
   passes: [
     startCold,
     (minimizer) => minimizer.withinShare(0.6, narrowFaults),
     shortenEnd,
     (minimizer) => minimizer.withinShare(0.85, removeCallsAndFaults),
+    (minimizer) => minimizer.withinShare(0.5, startYounger),
     (minimizer) => minimizer.withinShare(0.5, shorten),
     shortenRequests,
     tryEachFault,
@@ -196,6 +213,7 @@ export const exactStrategy: MinimizerStrategy = {
  */
 const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
   if (seed !== other.seed || schedule.start !== other.schedule.start) return false
+  if (!isDeepStrictEqual(schedule.idle, other.schedule.idle)) return false
   if (!isDeepStrictEqual(schedule.episodes, other.schedule.episodes)) return false
   // While faults are narrowed, the workload still generates the calls.
   if (!schedule.calls || !other.schedule.calls) return schedule.calls === other.schedule.calls

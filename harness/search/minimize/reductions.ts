@@ -163,7 +163,7 @@ const fitTimeLimit = (run: RunRecord): RunRecord => {
   const starts = episodes.map(({ at }) => at)
   if (calls === undefined || starts.includes(undefined)) return run
   const ends = episodes.map((episode) => episode.at! + episode.for)
-  const last = Math.max(0, ...calls.map(({ at }) => at))
+  const last = Math.max(run.schedule.idle?.at ?? 0, ...calls.map(({ at }) => at))
   return { ...run, timeLimitS: Math.ceil(Math.max(last + AFTERWARDS_S, ...ends)) }
 }
 
@@ -313,10 +313,11 @@ export const shorterFaults = (run: RunRecord): readonly RunRecord[] =>
   })
 
 /** The spans of time without a call and without the start or end of an episode, in their order. */
-const listGaps = ({ schedule: { episodes, calls = [] } }: RunRecord) => {
+const listGaps = ({ schedule: { episodes, calls = [], idle } }: RunRecord) => {
   if (episodes.some(({ at }) => at === undefined)) return []
   const moments = [
     0,
+    idle?.at ?? 0,
     ...calls.map(({ at }) => at),
     ...episodes.flatMap(({ at, for: length }) => [at!, at! + length]),
   ].toSorted((a, b) => a - b)
@@ -340,19 +341,20 @@ export const limitGaps = (run: RunRecord, maxS: number): RunRecord =>
 export const withoutInitialDelay = (run: RunRecord): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   if (episodes.some(({ at }) => at === undefined)) return run
-  const first = Math.min(...calls.map(({ at }) => at), ...episodes.map(({ at }) => at!))
+  const first = Math.min(...[...calls, ...episodes, run.schedule.idle].map((one) => one?.at ?? Infinity))
   return first > SHORTEST_S ? startSooner(run, 0, first - SHORTEST_S) : run
 }
 
 /** Moves everything after the time `from` earlier by `by` s, or later if `by` is negative. */
 const startSooner = (run: RunRecord, from: number, by: number): RunRecord => {
   const moved = (at: number): number => roundToTenthMs(at > from ? at - by : at)
-  const { episodes, calls = [] } = run.schedule
+  const { episodes, calls = [], idle } = run.schedule
   const earlier = episodes.map((episode) => {
     const at = moved(episode.at!)
     return { ...episode, at, for: roundToTenthMs(moved(episode.at! + episode.for) - at) }
   })
-  const after = withEpisodes(run, earlier)
+  const schedule = { ...run.schedule, ...(idle && { idle: { ...idle, at: moved(idle.at) } }) }
+  const after = withEpisodes({ ...run, schedule }, earlier)
   return withCalls(
     after,
     calls.map((call) => ({ ...call, at: moved(call.at) })),

@@ -79,6 +79,8 @@ interface SweepRules {
   readonly requestPenalty?: number
   /** Replaces the chosen sets, their packs and the whole sample. Each set gets all its places, and all its rivals. */
   readonly listCallSets?: (calls: readonly RecordedOperation[]) => readonly CallSet[]
+  /** Whether it never idles for a long time (`../sweep/ageing.ts`). */
+  readonly staysYoung?: boolean
   /** Whether a recording goes on until the final reads, and so has the work of late timers. */
   readonly watchesLateTimers?: boolean
 }

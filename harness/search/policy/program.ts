@@ -13,6 +13,8 @@ export const program: Kind = ({ spec }) =>
     hasLevelZero: false,
     areRoundsLate: false,
     mayBeStateless: true,
+    // Its promises, such as the messages for each operation, assume that clients keep calling.
+    staysYoung: true,
     // A split brain is visible only with clients on both sides, and a program gets too few runs to rely on luck.
     spreadsClients: true,
     confirmsOn: 'programs',

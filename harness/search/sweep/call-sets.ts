@@ -21,6 +21,8 @@ export interface CallSet {
   readonly followers?: CallSet['rivals']
   /** A retry, if the sample has one of this call, and reads. */
   readonly after: readonly Call[]
+  /** The system idles for this long, s, just before the call with this position in `before` and `call`. */
+  readonly idle?: { readonly nth: number; readonly for: number }
   /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
   readonly rank: number
 }

@@ -27,10 +27,13 @@ import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { choosePolicy } from '../policy/choose.ts'
 import type { Policy } from '../policy/policy.ts'
+import type { AgeLog } from './age.ts'
+import { type AgedPlaces, Ageing } from './ageing.ts'
 import { type Level, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
 import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } from './orders.ts'
 import { Packer } from './packs.ts'
+import { PENALTY, STEP } from './ranks.ts'
 import type { FaultCase, NamedFaultPoint, Script } from './script.ts'
 import { findEndOfFaults, isLastCallUnsent, toEpisode, toSchedule, toScript } from './script.ts'
 import { endAtFault, readAfterKill, writeAfterRecovery } from './stores.ts'
@@ -44,37 +47,6 @@ const MAX_FAULTS = 2
 /** A set with a higher rank differs from an earlier one only by its key, or its call has failed. */
 const MAX_BASIC_RANK = 0.1
 
-/** What is added to the rank of a run. A rank of 0 is for the first fault at the first call of its kind. */
-const PENALTY = {
-  /** For each earlier configuration. */
-  configuration: 0.5,
-  /** The point also exists without any call. */
-  background: 1.1,
-  /** The runs of the whole sample cost more. */
-  load: 0.6,
-  /** Such a run cannot share its cost with others. */
-  cold: 0.7,
-  /** A read that fails seldom does harm. */
-  read: 0.9,
-  /** A write that replaces another has more to lose than the first one, so it gets the places that both have. */
-  overwrite: -0.11,
-  secondFault: 1.3,
-}
-
-/** How far a run puts the runs back that have this in common with it. So each kind soon has its turn. */
-const STEP = {
-  calls: 0.015,
-  load: 0.04,
-  way: 0.1,
-  probe: 0.04,
-  packedProbe: 0.2,
-  family: 0.3,
-  goal: 1.2,
-  alone: 0.6,
-  /** A script with two faults costs three times as much if a service starts anew in it. */
-  restart: 0.15,
-}
-
 export interface ExplorerOptions {
   /** A run of the workload without faults, and what it has shown. */
   readonly sample: RunRecord
@@ -83,6 +55,7 @@ export interface ExplorerOptions {
   readonly faults: readonly string[]
   readonly knowledge: Knowledge
   readonly agenda: SweepQueue
+  readonly age: AgeLog
   /** Gets the `f` of each call that has succeeded as the one under test. */
   readonly searchedCalls: Set<string>
   /** The number of earlier configurations. */
@@ -103,6 +76,8 @@ interface Probe {
   readonly set?: CallSet
   /** Whether the script's fault could share a run with others. */
   readonly isPacked?: boolean
+  /** In an old system, only some places get faults. */
+  review?(result: RunResult): AgedPlaces
   /** The places that only the script's fault has revealed, and the set whose rivals race with them. */
   readonly recovery?: { readonly places: readonly string[]; readonly set: CallSet }
 }
@@ -160,13 +135,29 @@ export class Explorer {
     if (mayBeStateless && !hasData) return false
     const calls = this.calls.map((call) => toPlannedCall(call, call.at))
     const start = { fromS: triesCrashStates || sets ? 0 : WARM_UP_S, ...(sets && ({ isCold: true } as const)) }
-    const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start }
+    const aged = sample.schedule.idle && { idle: sample.schedule.idle, fromS: sample.schedule.idle.at }
+    const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start, ...aged }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!triesCrashStates) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    for (const set of sets ?? listCallSets?.(this.calls).flatMap(withTwins) ?? this.sample.chooseSets())
-      this.addSet(set)
+    const chosen = sets ?? listCallSets?.(this.calls).flatMap(withTwins) ?? this.sample.chooseSets()
+    for (const set of chosen) this.addSet(set)
+    if (level === 1 && !sets && !this.policy.staysYoung && !this.options.age.isTaken) this.addAges(chosen)
     if (sets || !listCallSets) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
     return true
+  }
+
+  private addAges(sets: readonly CallSet[]): void {
+    new Ageing({
+      calls: this.calls,
+      sets,
+      known: this.known,
+      log: this.options.age,
+      watchS: WATCH_S.usual,
+      isVisit: this.policy.listCallSets !== undefined,
+      isRead: (call) => this.sample.isRead(call),
+      listPoints: (recording, fromS) => this.listPoints(recording, { fromS }, Infinity),
+      addProbe: (probe) => this.addProbe(probe),
+    }).begin()
   }
 
   private addSet(set: CallSet): void {
@@ -185,14 +176,18 @@ export class Explorer {
   private addProbe(probe: Probe): void {
     const { agenda, nth } = this.options
     const { script, untilS, set, level } = probe
-    const learn = ({ recording, verdict }: RunResult): void => {
+    const learn = (result: RunResult): void => {
+      const { recording, verdict } = result
       // The recording of a run that failed to start has only the events of its start.
       if (recording === undefined || verdict.outcome === 'error') return
       // Two calls at once are a case of their own, and show no places.
       if (script.fromS === Infinity && verdict.valid === 'unknown') return
+      if (script.idle && !recording.idle && verdict.valid === 'unknown') return
       agenda.finish(task)
+      if (script.idle && !recording.idle) return
+      if (probe.review) return void this.addPoints(probe, recording, probe.review(result))
       if (set && recording.calls[set.before.length]?.outcome === 'ok') this.options.searchedCalls.add(set.call.f)
-      if (this.packer && !script.isCold && script.episodes.length === 0) this.addColdProbe(probe, recording)
+      if (this.packer && !(script.isCold || script.idle || script.episodes[0])) this.addColdProbe(probe, recording)
       const repaired = set && this.sample.repair(set, recording.calls)
       if (repaired) this.addSet(repaired)
       else if (verdict.outcome !== 'violation') this.addPoints(probe, recording)
@@ -219,9 +214,10 @@ export class Explorer {
     this.addProbe({ ...probe, script, ...(!isUsedUp && { level: 2, rank: rank + PENALTY.cold }) })
   }
 
-  private addPoints(probe: Probe, recording: Recording): void {
+  private addPoints(probe: Probe, recording: Recording, aged?: AgedPlaces): void {
     const { script, set, recovery, untilS } = probe
-    const points = this.listPoints(recording, script, untilS)
+    if (aged?.places.size === 0) return
+    const points = this.listPoints(recording, script, untilS).filter(({ place }) => aged?.places.has(place) ?? true)
     const late = points.filter(({ at, actsAt = at }) => actsAt > (script.fromS + 2 * untilS) / 3)
     const watchedS = untilS - script.fromS
     if (set && watchedS < WATCH_S.longest && late.some(({ place }) => !this.known.has(place)))
@@ -231,7 +227,7 @@ export class Explorer {
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
     for (const point of points.filter((one) => !overlapsOwnFault(one, script))) {
       const isBackground = this.background.has(point.place)
-      const rank = probe.rank + (isBackground ? PENALTY.background : 0)
+      const rank = (aged ?? probe).rank + (isBackground ? PENALTY.background : 0)
       const place = { probe, point, rank, probed: recording }
       this.addFault({ ...place, rank: rank + this.findPenalty(probe, isBackground) })
       if (point.pairRank === undefined) continue
@@ -308,7 +304,7 @@ export class Explorer {
 
   /** Whether the runs with a fault at this place are small scripts of a pack. */
   private isPacked({ probe, point }: Place): boolean {
-    const isSmall = probe.isPacked ?? (probe.set !== undefined && !probe.script.isCold)
+    const isSmall = !probe.script.idle && (probe.isPacked ?? (probe.set !== undefined && !probe.script.isCold))
     return this.packer !== undefined && this.isMovable(point) && isSmall
   }
 
@@ -352,11 +348,15 @@ export class Explorer {
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
     agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
-    if (isPacked || (script.isBusy && !script.isCold && level === 2 && this.isMovable(point)))
+    if (isPacked || (script.isBusy && !script.isCold && !script.idle && level === 2 && this.isMovable(point)))
       this.packer?.add(task, { script, point, probed, bystander, learn: onValid })
   }
 
-  private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly NamedFaultPoint[] {
+  private listPoints(
+    recording: Recording,
+    { fromS }: Pick<Script, 'fromS'>,
+    untilS: number,
+  ): readonly NamedFaultPoint[] {
     const { faults, sample, knowledge } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     const isNamed = knowledge.hunt.faults !== undefined

@@ -27,6 +27,8 @@ export interface Script {
   readonly isBusy?: true
   /** Set if the calls are the first that the system gets. Others follow a warm start. */
   readonly isCold?: true
+  /** Further faults act after it. */
+  readonly idle?: NonNullable<Schedule['idle']>
 }
 
 /** A script with a fault. Its rank is 0 for the likeliest way to fail, and 2 for one that seldom finds a bug. */
@@ -49,14 +51,16 @@ export const toEpisode = ({ at, for: length, fault, plan }: NamedFaultPoint): Pl
   plan,
 })
 
-export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
+export const toScript = ({ readyS, before, call, after, idle }: CallSet): Script => {
   let next = readyS + GAP_S
   const calls = [...before, call].map((one) => {
     const at = roundToTenthMs(next)
     next += GAP_S + 2 * (one.endS - one.at)
     return toPlannedCall(one, at)
   })
-  return { calls, after, episodes: [], fromS: roundToTenthMs(calls.at(-1)!.at - GAP_S / 5) }
+  const findStart = (nth: number): number => roundToTenthMs(calls.at(nth)!.at - GAP_S / 5)
+  const script = { calls, after, episodes: [], fromS: findStart(-1) }
+  return idle ? { ...script, idle: { at: findStart(idle.nth), for: idle.for } } : script
 }
 
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
@@ -77,6 +81,7 @@ export const toSchedule = (script: Script, endS: number): { schedule: Schedule; 
   return {
     schedule: {
       ...(script.isCold && { start: 'idle' }),
+      ...(script.idle && { idle: script.idle }),
       ...(isIdle && { quiet: [{ at: roundToTenthMs(endS), for: REACTION_S }] }),
       episodes: [...script.episodes],
       calls,

@@ -10,6 +10,8 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { type ChosenRun, measureWork } from '../hunt/scheduler.ts'
+import { AgeLog } from './age.ts'
+import { describeIdle } from './ageing.ts'
 import { type Level, type Priorities, SweepQueue, type Task } from './agenda.ts'
 import { addBreadth } from './breadth.ts'
 import { Explorer, type ExplorerOptions } from './explorer.ts'
@@ -40,6 +42,7 @@ export class Sweep {
   /** The `f` of each call of the samples that are searched. */
   readonly calls: string[] = []
   readonly searchedCalls = new Set<string>()
+  readonly age = new AgeLog()
   /** For each level, the time of the tasks that can share a run, and of the others. */
   readonly tookMs = { packed: { 0: 0, 1: 0, 2: 0, 3: 0 }, alone: { 0: 0, 1: 0, 2: 0, 3: 0 } }
   private readonly work = { 0: 0, 1: 0, 2: 0, 3: 0 }
@@ -72,14 +75,15 @@ export class Sweep {
     const nth = configurations.size
     if (isBasic && !sets && knowledge.policy.hasLevelZero) addBreadth({ sample, recording, knowledge, agenda, nth })
     if (faults.length === 0 || configurations.has(name) || (nth >= MAX_CONFIGURATIONS && !isBasic)) return
-    const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets }
+    const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets, age: this.age }
     if (!new Explorer({ ...options, level: isBasic ? 1 : 2 }).begin()) return
     configurations.set(name, nth)
     if (isBasic || nth === 0) this.calls.push(...recording.calls.map(({ f }) => f))
   }
 
   /** Call this for each run of the hunt. Each job and worker then gets branches whose snapshot it has. */
-  noteRunner(run: RunRecord, { runner }: RunResult): void {
+  noteRunner(run: RunRecord, { runner, recording }: RunResult): void {
+    if (recording) this.age.note(recording)
     if (runner === undefined) return
     const own = this.started.get(runner) ?? new Set()
     const configuration = this.configurations.get(nameConfiguration(run))
@@ -102,7 +106,7 @@ export class Sweep {
       this.work[task.level] += measureWork(result)
       return result.isDismissed ? this.agenda.finish(task, false) : chosen.learn?.(result)
     }
-    return { ...chosen, title: describeTask(task, chosen), isSmall: true, learn }
+    return { ...chosen, title: describeTask(task, chosen) + describeIdle(chosen.run), isSmall: true, learn }
   }
 
   /** The work of a run is unknown until it ends, so only one run at a time looks ahead. */

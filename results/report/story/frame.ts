@@ -1,4 +1,6 @@
 /** The rows of a story that come from the history: calls, faults, changes of leader and a crash. */
+import type { History } from '../../../checkers/core/history/history.ts'
+import { describeIdleTime, findIdleTime } from '../../../checkers/run/expiry.ts'
 import type { FoundAnomaly } from '../../contracts/run.ts'
 import type { OperationView } from '../proof.ts'
 import type { FaultView, LeaderChange } from '../run-events.ts'
@@ -39,6 +41,12 @@ export const toLeaderRow = ({ timeNs, to }: LeaderChange): StoryRow => ({
   from: '',
   text: `${formatList(to)} ${to.length === 1 ? 'now leads' : 'now claim to lead'}`,
 })
+
+/** A crash may come in the middle of the idle time, so its row stands at the start. */
+export const toIdleRows = (history: History): readonly StoryRow[] => {
+  const idle = findIdleTime(history)
+  return idle ? [{ at: idle.time - 1e9 * idle.forS, kind: 'fault', from: '', text: describeIdleTime(idle) }] : []
+}
 
 /** An anomaly that no operation shows, such as a crash or a failed assertion, is the wrong row itself. */
 export const toFailureRows = (anomaly: FoundAnomaly): readonly StoryRow[] => {

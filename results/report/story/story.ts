@@ -15,7 +15,7 @@ import type { FaultView } from '../run-events.ts'
 import { formatList, pluralize } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findHitRequest, findRepetition, markLostWrites, weighEffects } from './effects.ts'
-import { toCallRow, toFailureRows, toFaultRow, toLeaderRow } from './frame.ts'
+import { toCallRow, toFailureRows, toFaultRow, toIdleRows, toLeaderRow } from './frame.ts'
 import { compareRuns } from './passing.ts'
 import { type FocusCall, findRoutine, rankSteps } from './relevance.ts'
 import { type Entry, toPlainJson, toRows } from './rows.ts'
@@ -145,7 +145,7 @@ const analyze = (anomaly: FoundAnomaly, input: ReportInput, history: History, ev
     ...pickNearest(proof.leaderChanges, ({ timeNs }) => timeNs, proof, LEADERS_MAX).map((change) => ({
       row: toLeaderRow(change),
     })),
-    ...toFailureRows(anomaly).map((row) => ({ row })),
+    ...[...toIdleRows(history), ...toFailureRows(anomaly)].map((row) => ({ row })),
   ].filter(({ row }) => row.at <= span[1])
   const focus = {
     terms: weights,

@@ -1,0 +1,57 @@
+/**
+ * Judges a run whose system has idled for a long time. Logins, carts and certificates are meant to expire, and no test
+ * says when. So other runs show whether time alone does the harm (`harness/experiments/expiry.ts`).
+ */
+import type { Verdict } from '../core/checker.ts'
+import type { History } from '../core/history/history.ts'
+import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
+import { truncate } from '../shared/format.ts'
+import { findPhaseStart } from './phases.ts'
+
+/** @example formatAge(3599.5) // '1 h' */
+export const formatAge = (s: number): string => {
+  const [size, unit] = s >= 3570 ? [3600, 'h'] : s >= 59 ? [60, 'min'] : [1, 's']
+  return `${Number((s / size).toFixed(s < 10 * size ? 1 : 0))} ${unit}`
+}
+
+/** Undefined unless the system has idled. The observation has the time at which that ended. */
+export const findIdleTime = (history: History): TimedObservation<'idle'> | undefined =>
+  findObservations(history, 'idle').find(({ forS, atS }) => Number.isFinite(forS) && Number.isFinite(atS))
+
+/** @example 'the system idled for 1 h; schism suspended all nodes for 49 min of that' */
+export const describeIdleTime = ({ forS, suspension }: TimedObservation<'idle'>): string =>
+  `the system idled for ${formatAge(forS)}` +
+  (suspension ? `; schism suspended all nodes for ${formatAge(suspension.forS)} of that` : '')
+
+/** The plan's clock stops just before the idle time, s. */
+const BEFORE_S = 1e-4
+
+/**
+ * Returns the function that converts a time of the history, in ns, to one of the plan, in s.
+ * @param mainNs when the main phase began
+ */
+export const createPlanClock =
+  (mainNs: number, idle: Pick<TimedObservation<'idle'>, 'time' | 'atS'> | undefined) =>
+  (ns: number): number => {
+    if (idle !== undefined && ns >= idle.time) return idle.atS + (ns - idle.time) / 1e9
+    return Math.min((ns - mainNs) / 1e9, idle === undefined ? Infinity : idle.atS - BEFORE_S)
+  }
+
+export const readPlanClock = (history: History) =>
+  createPlanClock(findPhaseStart(history, 'main') ?? 0, findIdleTime(history))
+
+/** Lets a checker's verdict pass if the history has the evidence that time alone, or a suspension, has caused it. */
+export const excuseExpiry = (checker: string, verdict: Verdict, history: History): Verdict => {
+  if (verdict.valid === true) return verdict
+  const idle = findIdleTime(history)
+  const evidence = findObservations(history, 'expiry').find(
+    ({ checkers }) => Array.isArray(checkers) && checkers.includes(checker),
+  )
+  if (idle === undefined || evidence === undefined) return verdict
+  const problem = verdict.valid === false ? verdict.anomalies[0]!.summary : verdict.reason
+  const detail = `after ${formatAge(idle.forS)} of idling, ${truncate(problem, 200)}`
+  if (evidence.cause === 'unknown')
+    return { valid: 'unknown', reason: `${detail}; no other run could show whether something was meant to expire` }
+  const name = evidence.cause === 'suspension' ? 'suspended' : 'expired'
+  return { valid: true, excuses: [...(verdict.excuses ?? []), { name, count: 1, detail }] }
+}

@@ -1,0 +1,89 @@
+/** Made-up systems say which checkers each run troubles. */
+import { expect, test } from 'vitest'
+import type { Verdict } from '../../checkers/core/checker.ts'
+import { excuseExpiry } from '../../checkers/run/expiry.ts'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
+import { testExcuse } from '../../checkers/testing/excuses.ts'
+import { buildRunHistory, observationEvents } from '../../checkers/testing/run-histories.ts'
+import type { Reason } from '../../results/contracts/outcome.ts'
+import type { RunRecord } from '../../results/contracts/run.ts'
+import type { Schedule } from '../../results/contracts/schedule.ts'
+import { makeVerdictRecord } from '../judge/record.ts'
+import { Experiments } from './experiments.ts'
+import { observeExpiry } from './expiry.ts'
+import type { Executed } from './references.ts'
+
+const BROKEN: Verdict = { valid: false, anomalies: [{ type: 'wrong', summary: 'it is gone', ops: [] }] }
+const FAULT = { at: 1.1, for: 1, fault: 'kill', plan: {} }
+
+interface Settings {
+  readonly checker?: string
+  readonly forS?: number
+  readonly isSuspended?: boolean
+  readonly mayLogIn?: boolean
+  readonly isRefused?: boolean
+  readonly reasons?: readonly Reason[]
+}
+
+/** Returns the verdict of a run with a fault that has troubled one checker. */
+const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) => boolean, settings: Settings = {}) => {
+  const { checker = 'actions', forS = 3600, isSuspended, mayLogIn = false, isRefused = false, reasons = [] } = settings
+  const suspension = isSuspended && { suspension: { afterS: 100, forS: forS - 200 } }
+  const actions = [{ action: 'buy', replica: 'api', attempts: 9, successes: 0, isRefused }]
+  const seen: Observation[] = [
+    { kind: 'idle', atS: 1, forS, timers: [], ...suspension },
+    { kind: 'action-probe', actions },
+  ]
+  const toHistory = (all: readonly Observation[]) => buildRunHistory(...all.map((one) => observationEvents(forS, one)))
+  const toResult = (isBroken: boolean): Executed => ({
+    verdict: makeVerdictRecord('', { [checker]: isBroken ? BROKEN : { valid: true } }),
+    history: toHistory(seen),
+    reasons,
+  })
+  const schedule = { episodes: [FAULT], calls: [], idle: { at: 1, for: forS } }
+  const run = { backend: 'virtual-time', schedule } as unknown as RunRecord
+  const evidence = await new Experiments<Executed>().conduct(
+    observeExpiry(run, toResult(true), mayLogIn),
+    async ({ schedule }) => toResult(fails({ ...schedule, idleS: schedule.idle?.for ?? 0 })),
+  )
+  const verdict = excuseExpiry(checker, BROKEN, toHistory([...seen, ...evidence]))
+  return verdict.excuses?.[0]?.name ?? verdict.valid
+}
+
+const afterHalfAnHour = ({ idleS }: { readonly idleS: number }): boolean => idleS > 1800
+
+test('what stays wrong at a greater age, and is right in a young system, counts as expired', async () => {
+  expect(await judge(afterHalfAnHour)).toBe('expired')
+})
+
+testExcuse('expired', 'a cache that is wrong only just after an entry has expired', () =>
+  judge(({ idleS }) => idleS >= 3600 && idleS < 3636),
+)
+testExcuse('expired', 'a renewal that a fault breaks', () => judge(({ episodes }) => episodes.length > 0))
+testExcuse('expired', 'a renewal that races with another', () => judge(({ idleS, inTurn }) => idleS > 1800 && !inTurn))
+testExcuse('expired', 'a system that is wrong at any age', () => judge(() => true))
+testExcuse('expired', 'a crash with age', () => judge(afterHalfAnHour, { checker: 'run-processes' }))
+
+test('there is no verdict if the older run does not end', async () => {
+  expect(await judge(afterHalfAnHour, { reasons: [{ code: 'abandoned', message: '' }] })).toBe('unknown')
+})
+
+test.each([
+  ['errors without a login are an outage', {}, false],
+  ['refusals may come from a token in the headers', { isRefused: true }, 'expired'],
+  ['errors may come from the login of the setup', { mayLogIn: true }, 'expired'],
+  ['errors after a day may come from a certificate', { forS: 86_400 }, 'expired'],
+])('if all calls fail in an old system, %s', async (_, settings, expected) => {
+  expect(await judge(afterHalfAnHour, { checker: 'run-recovery', ...settings })).toBe(expected)
+})
+
+const SUSPENDED = { checker: 'run-processes', isSuspended: true }
+
+test('a node that ends after any suspension, and never without one, is excused', async () => {
+  expect(await judge(({ idle }) => idle !== undefined && !idle.staysAwake, SUSPENDED)).toBe('suspended')
+})
+
+testExcuse('suspended', 'a timer that crashes its node after half an hour', () => judge(afterHalfAnHour, SUSPENDED))
+testExcuse('suspended', 'a crash after a day, which no run reaches awake', () =>
+  judge(({ idleS, idle }) => idleS >= 86_400 && !idle?.staysAwake, { ...SUSPENDED, forS: 86_400 }),
+)

@@ -1,0 +1,110 @@
+/**
+ * Finds out whether the system is to blame for what has gone wrong after an idle time. It is, unless the same calls,
+ * one at a time and without faults, also go wrong after a longer idle time, and pass without one. What is meant to
+ * expire stays expired. A bug needs a fault, a race or the right moment.
+ *
+ * No system is meant to crash with age, or to fail all its calls. But a suspension may cause that, so it counts only if
+ * a run shows it that has not been suspended, or if another suspension does no harm.
+ */
+import type { History } from '../../checkers/core/history/history.ts'
+import { findIdleTime } from '../../checkers/run/expiry.ts'
+import { listWorkingActions, readActionProbe } from '../../checkers/run/stopped-actions.ts'
+import type { Observation } from '../../checkers/shared/fault-events.ts'
+import { isLimitOfBackend, isSuspicious, outcomeOfReason, type ReasonCode } from '../../results/contracts/outcome.ts'
+import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
+import type { Schedule } from '../../results/contracts/schedule.ts'
+import { withoutFaults } from './control.ts'
+import { ask, type Experiment } from './experiments.ts'
+import type { Executed } from './references.ts'
+
+/** These checkers read what the nodes say about themselves. */
+const SELF_REPORTS = ['run-processes', 'run-logs', 'run-assertions']
+const LIVENESS = 'run-recovery'
+const FAULT_EFFECTS = 'run-faults'
+/** Beside the suspicious codes, these say that calls have stopped working. */
+const FAILURES: readonly ReasonCode[] = ['not-recovered', 'no-final-reads', 'too-few-operations']
+/** Certificates are issued for whole days, and all calls fail once one has expired. */
+const MIN_CERTIFICATE_LIFE_S = 12 * 3600
+/** About half a minute of the processor. */
+const MAX_AWAKE_CALLS = 2_000_000
+
+/** The checkers that have found something wrong. */
+const listTroubled = ({ anomalies, reasons }: VerdictRecord): readonly string[] => [
+  ...anomalies.map(({ checker }) => checker),
+  ...reasons.flatMap((one) => (isSuspicious(one) || FAILURES.includes(one.code) ? (one.checker ?? []) : [])),
+]
+
+const readResult = ({ verdict, history, reasons }: Executed) => ({
+  troubled: listTroubled(verdict),
+  working: listWorkingActions(history) ?? [],
+  hasEnded: !reasons.some((one) => isLimitOfBackend(one) || outcomeOfReason(one) !== 'unknown'),
+})
+
+const withIdle = (run: RunRecord, idle: Schedule['idle']): RunRecord => {
+  const { idle: _, ...schedule } = run.schedule
+  return { ...run, schedule: { ...schedule, ...(idle && { idle }) } }
+}
+
+/** Whether the actions that no longer work end in errors, although their inputs are new. */
+const failsWithErrors = (history: History): boolean => {
+  const stopped = readActionProbe(history)?.filter(({ successes }) => successes === 0)
+  return stopped === undefined || (stopped.length > 0 && stopped.every((one) => !one.isRefused && !one.hasOldInputs))
+}
+
+/** Returns those of the checkers whose failure needs no suspension. */
+function* keepIndependent(run: RunRecord, checkers: readonly string[]): Experiment<Executed, readonly string[]> {
+  const idle = run.schedule.idle!
+  const shorter = withIdle(run, { ...idle, for: Math.round(0.9 * idle.for) })
+  const sooner = yield* ask({ run: shorter, purpose: 'the same run with less idle time', read: readResult })
+  const doubtful = checkers.filter((name) => sooner.troubled.includes(name))
+  if (doubtful.length === 0) return checkers
+  const awake = withIdle(run, { ...idle, staysAwake: true })
+  const { troubled } = yield* ask({
+    run: { ...awake, schedule: { ...awake.schedule, maxSystemCalls: MAX_AWAKE_CALLS } },
+    purpose: 'the same run without a suspension',
+    // It is too costly for each candidate of the minimizer.
+    key: [run.userSystem ?? run.system, run.seed, run.options, doubtful, Math.round(Math.log2(idle.for))],
+    // A run that has reached its limit has no final phase, which says nothing against the system.
+    read: ({ verdict, reasons }) => ({
+      troubled: listTroubled(reasons.length === 0 ? verdict : { ...verdict, reasons: [] }),
+    }),
+  })
+  return checkers.filter((name) => !doubtful.includes(name) || troubled.includes(name))
+}
+
+/**
+ * Returns what the history must record. That is nothing if the verdict stands.
+ * @param mayLogIn whether the test does something once that may expire, and does not repeat it
+ */
+export function* observeExpiry(
+  run: RunRecord,
+  { verdict, history }: Pick<Executed, 'verdict' | 'history'>,
+  mayLogIn: boolean,
+): Experiment<Executed, Observation[]> {
+  const [idle, idled, troubled] = [run.schedule.idle, findIdleTime(history), listTroubled(verdict)]
+  if (idle === undefined || idled === undefined || troubled.length === 0) return []
+  if (!idled.suspension && troubled.some((name) => SELF_REPORTS.includes(name))) return []
+  const open = Object.keys(verdict.checkers).filter(
+    (name) => verdict.checkers[name]!.valid !== true && name !== FAULT_EFFECTS,
+  )
+  const calm = withoutFaults({ ...run, schedule: { ...run.schedule, inTurn: true } })
+  const older = yield* ask({
+    run: withIdle(calm, { ...idle, for: Math.round(1.25 * idle.for) + 60 }),
+    purpose: 'the same calls one at a time, without faults and with more idle time',
+    read: readResult,
+  })
+  if (!older.hasEnded) return [{ kind: 'expiry', cause: 'unknown', checkers: open }]
+  if (older.troubled.length === 0) return []
+  const young = yield* ask({
+    run: withIdle(calm, undefined),
+    purpose: 'the same calls one at a time, without faults or idle time',
+    read: readResult,
+  })
+  if (older.troubled.every((name) => young.troubled.includes(name))) return []
+  const isOutage = !mayLogIn && idle.for < MIN_CERTIFICATE_LIFE_S && failsWithErrors(history)
+  const failures = troubled.filter((name) => SELF_REPORTS.includes(name) || (name === LIVENESS && isOutage))
+  const blamed = idled.suspension && failures.length > 0 ? yield* keepIndependent(run, failures) : failures
+  if (blamed.length > 0) return blamed.includes(LIVENESS) ? [{ kind: 'young-control', working: young.working }] : []
+  const checkers = open.filter((name) => !young.troubled.includes(name))
+  return [{ kind: 'expiry', cause: failures.length > 0 ? 'suspension' : 'time', checkers }]
+}

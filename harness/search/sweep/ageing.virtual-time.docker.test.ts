@@ -1,0 +1,66 @@
+/** A hunt blames a cache that is wrong just after its entries expire, and not carts that are meant to expire. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, onTestFinished, test } from 'vitest'
+
+const root = join(import.meta.dirname, '../../..')
+
+/** Has no timer. An item is missing from its 3599th second on, for LAPSE seconds. */
+const SERVER = `use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 80, Listen => 99, ReuseAddr => 1);
+while ($c = $s->accept) { next unless ($method, $path) = split " ", <$c>; 1 while <$c> =~ /\\S/;
+  $added{$path} = time if $method eq "PUT"; $late = time - $added{$path} - 3599;
+  print $c "HTTP/1.1 200 OK\\r\\n\\r\\n", $late >= 0 && $late < $ENV{LAPSE} ? 0 : 1; close $c }`
+
+const TEST = `import assert from 'node:assert'
+import { defineTest } from 'schism/test'
+export default defineTest({
+  compose: 'compose.yaml',
+  settle: 1,
+  actions: {
+    add: (app, id) => app.put('/' + id),
+    look: {
+      readOnly: true,
+      input: ({ random, calls }) => random.pick(calls.filter((one) => one.action === 'add' && one.outcome === 'ok')).input,
+      run: async (app, id) => assert(await app.get('/' + id), 'it is gone'),
+    },
+  },
+})`
+
+const createProject = (lapseS: number) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'schism-ageing-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
+  const command = ['perl', '-e', SERVER.replaceAll('$', '$$$$')]
+  const api = { image: 'schism/base:bookworm', command, ports: ['80'], environment: { LAPSE: lapseS } }
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { api } }))
+  writeFileSync(join(cwd, 'test.mjs'), TEST)
+  mkdirSync(join(cwd, 'node_modules'))
+  symlinkSync(root, join(cwd, 'node_modules/schism'))
+  const run = async (line: string, exitCode: number): Promise<string> => {
+    const argv = [join(root, 'bin/schism.mjs'), ...line.split(' ')]
+    const { stdout, stderr, ...ended } = await execa('node', argv, { cwd, reject: false })
+    expect(ended.exitCode, stdout + stderr).toBe(exitCode)
+    return stdout.replaceAll(/\s+/g, ' ')
+  }
+  return { cwd, run }
+}
+
+test('a hunt finds a lapse after an hour, and its minimized finding replays', async () => {
+  const { run } = createProject(30)
+  const output = await run('hunt test.mjs --level 2 --seed 1 --jobs 1 --faults request:lose --shrink-runs 12', 1)
+  expect(output).toMatch(/add.*the system idled for 1 h.*look/)
+  expect(output).toContain('not tried in containers: the system must idle for 1 h')
+  await run('replay results/runs/latest --plug-in test.mjs', 1)
+})
+
+test('an item that expires for good is excused, also when the run is checked again', async () => {
+  const { cwd, run } = createProject(1e9)
+  const calls = ['add', 'look'].map((f, at) => ({ at, thread: 0, f, value: 1 }))
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle: { at: 0.5, for: 3600 } }))
+  for (const line of [
+    'test test.mjs --backend virtual-time --plan plan.json --time-limit 2',
+    'check results/runs/latest --plug-in test.mjs',
+  ])
+    expect(await run(line, 0)).toContain('as if something was meant to expire')
+})
