@@ -23,6 +23,8 @@ export interface RunControls {
   readonly maxSystemCalls?: number
   /** Gets what the run has cost, when the cluster is removed. */
   readonly onCost?: (cost: RunCost) => void
+  /** Gets the digest of all steps and all output of the nodes, when the cluster is removed. */
+  readonly onDigest?: (digest: string) => void
   /**
    * `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start.
    */

@@ -62,7 +62,7 @@ export const executeShrink = async (
     const { first, runs, last } =
       stored && !recorded.isChanged
         ? { first: stored, runs: 0, last: undefined }
-        : await searchViolation(recorded, stored, { ...options, anomaly, end })
+        : await searchViolation(recorded, stored, { ...options, anomaly, end, needsFiles: true })
     if (first === undefined) return { conclusion: concludeMissing(anomaly, runs, last, signal), runs }
     context.onMinimize?.(first)
     const minimized = await minimize(first, {

@@ -66,6 +66,8 @@ export interface RunResult {
   /** Both are present for a run of a search under the supervisor. */
   readonly code?: ExecutedCodeInfo
   readonly cost?: RunCost
+  /** Under the supervisor: two runs with the same digest took the same steps, and printed the same bytes. */
+  readonly digest?: string
   /** A digest of the tested code and of the machine. */
   readonly build?: string
   /** Set if a known finding explains the violations of the run. `verdict` then leaves them out. */

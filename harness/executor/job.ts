@@ -28,6 +28,7 @@ interface AnyJob {
    * its report, unless it has excused a failure. With `never`, a simulation and a branch stay in memory.
    */
   readonly keep: 'always' | 'unless-valid' | 'never'
+  readonly withoutReport?: boolean
 }
 
 /** A run on a cluster of its own, from its start. */
@@ -49,7 +50,6 @@ interface ReplayJob extends AnyJob {
   readonly keep: 'always'
   /** Under the supervisor: lists the system calls in the run's folder. */
   readonly isTraced?: boolean
-  readonly withoutReport?: boolean
   /** The messages of a similar run without a violation. The report shows where the two runs part. */
   readonly passingLog?: string | undefined
 }
@@ -63,8 +63,10 @@ interface RetimedJob extends AnyJob {
 /** One of many runs. Its result has an `activity`, and it reuses containers and snapshots where that is safe. */
 interface SearchJob extends AnyJob {
   readonly kind: 'search'
-  /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none. */
+  /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none unless it is captured. */
   readonly startsAnew?: boolean
+  /** Under the supervisor: its logs have the nodes' traffic. It shares snapshots only with other such runs. */
+  readonly isCaptured?: boolean
   readonly command?: string
 }
 

@@ -146,11 +146,12 @@ const awaitIdle = async ({ supervisor, clock }: World): Promise<void> => {
 const followPhases = (
   cluster: RunningCluster,
   world: World,
-  { onCost, maxSystemCalls }: RunControls,
+  { onCost, onDigest, maxSystemCalls }: RunControls,
 ): RunningCluster & Idling => ({
   ...cluster,
   down: () => {
     onCost?.(world.supervisor.cost)
+    onDigest?.(world.supervisor.digest)
     return cluster.down()
   },
   finish: async (observe) => {

@@ -3,6 +3,7 @@
 import { type RunRecord, runSpec } from '../../../results/contracts/run.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
@@ -19,6 +20,8 @@ const MAX_LENGTH_S = 240
 const MIN_VARIANTS = 2
 /** How long the workload goes on beyond the finding's own length, s. */
 const MORE_LOAD_S = 6
+/** The multiples of the golden ratio spread evenly over a second. */
+const POSTPONE_S = 0.618_034
 /** How long after its rival a racing call begins, s. */
 const OVERLAPS_S = [0, 0.0003, 0.001, 0.003, 0.01, -0.0003, -0.001]
 
@@ -55,8 +58,27 @@ export const addLoad = ({ schedule: { calls: _, idle: __, ...schedule }, ...run 
 export const isRigid = (run: RunRecord, { workloads }: Catalog): boolean =>
   hasPerformanceGoals(run) || workloads.get(run.workload)!.needsPlan === true
 
+/** Whether each fault waits for its request, and so hits it whenever the calls begin. */
+const isAimed = (run: RunRecord, { faults }: Catalog): boolean => {
+  const { start, calls, episodes, idle } = run.schedule
+  if (!start || !calls || idle || episodes.length === 0 || run.startDate?.includes('T')) return false
+  return episodes.every(({ fault, at }) => at !== undefined && faults.get(fault)?.needs.includes('requests'))
+}
+
+/** Begins the plan later, so that it meets the timers in another phase, and the threads in another order. */
+const postpone = (run: RunRecord, nth: number): RunRecord => {
+  const move = <T extends { readonly at?: number }>(one: T): T => ({
+    ...one,
+    at: roundToTenthMs(one.at! + (((nth + 1) * POSTPONE_S) % 1)),
+  })
+  const { episodes, calls, quiet } = run.schedule
+  const moved = { episodes: episodes.map(move), ...omitUndefined({ calls: calls?.map(move), quiet: quiet?.map(move) }) }
+  return { ...run, timeLimitS: run.timeLimitS + 1, schedule: { ...run.schedule, ...moved } }
+}
+
 /**
- * The plan with other seeds, without end. Every other run also has other times or more calls. Findings store how often
+ * The plan with other seeds, without end. A plan with faults at requests begins at other times instead, which keeps
+ * the snapshot of its start. Every other run also has other times or more calls. Findings store how often
  * these runs show their bug, so a change of this mix weakens their evidence.
  */
 export function* generateVariants(run: RunRecord, catalog: Catalog): Generator<RunRecord, never> {
@@ -64,11 +86,11 @@ export function* generateVariants(run: RunRecord, catalog: Catalog): Generator<R
     !backends[run.backend].isDeterministic || isRigid(run, catalog) || choosePolicy(run, catalog).variesOnlySeed
   const changed = run.schedule.calls ? [addLoad(run), stretch(run, 2), addLoad(stretch(run, 3)), stretch(run, 4)] : []
   const possible = changed.filter((one) => !isFixed && hasValidSchedule(one, catalog))
-  for (let nth = 0; ; nth++)
-    yield {
-      ...((nth % 2 === 1 && possible[(nth >> 1) % possible.length]) || run),
-      seed: (run.seed + nth + 1) % (MAX_SEED + 1),
-    }
+  const keepsSeed = !isFixed && isAimed(run, catalog)
+  for (let nth = 0; ; nth++) {
+    const variant = (nth % 2 === 1 && possible[(nth >> 1) % possible.length]) || run
+    yield keepsSeed ? postpone(variant, nth) : { ...variant, seed: (run.seed + nth + 1) % (MAX_SEED + 1) }
+  }
 }
 
 /** A check executes this many variants even if fewer would be evidence, because a change can make a bug rarer. */

@@ -7,7 +7,6 @@ import { describeAge } from '../sweep/age.ts'
 import { LEVELS, type Level, type SweepQueue, toGoalKey } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import type { Sweep } from '../sweep/sweep.ts'
-import type { SearchSummary } from './search.ts'
 
 export type { LevelCoverage, UnitCoverage }
 
@@ -49,9 +48,12 @@ export const measureBreadth = (sweep: Sweep): LevelCoverage | undefined => {
 }
 
 /** The levels that a hunt shows, with level 0 if it has one. */
-export const listLevels = ({ least, sweep }: SearchSummary): readonly LevelCoverage[] => [
-  ...(least?.breadth ? [least.breadth] : []),
-  ...(sweep?.levels ?? []),
+export const listLevels = (search: {
+  readonly least?: { readonly breadth?: LevelCoverage | undefined }
+  readonly sweep?: SweepCoverage | undefined
+}): readonly LevelCoverage[] => [
+  ...(search.least?.breadth ? [search.least.breadth] : []),
+  ...(search.sweep?.levels ?? []),
 ]
 
 const measureLevel = (sweep: Sweep, tasks: Tasks, level: Level): LevelCoverage => {

@@ -81,6 +81,13 @@ const MAX_ERRORS = 3
 
 const toFreshJob = (run: RunRecord): Job => ({ ...makeSearchJob(run), isPlanned: true, startsAnew: true })
 
+/** The report of a few calls tells their story at once. The passing neighbour then continues from that start. */
+const toConfirmingJob = (run: RunRecord): Job => {
+  const { calls, checkpoints } = run.schedule
+  const isCaptured = calls !== undefined && checkpoints === undefined
+  return { ...makeSearchJob(run), isPlanned: true, startsAnew: true, isCaptured }
+}
+
 export const toKnownExcuse = ({ anomalies }: RunResult['verdict']): UsedExcuse => ({
   name: 'known-finding',
   count: 1,
@@ -264,7 +271,7 @@ export class Search {
     if (result.isKnown || (!listParts && (await isRepeat?.(result)))) return result
     if (result.folder !== undefined) rmSync(result.folder, { recursive: true, force: true })
     const part = await this.findViolatingPart(listParts?.(result) ?? [])
-    const replay = part ?? (await executor.run(toFreshJob(run), signal))
+    const replay = part ?? (await executor.run(toConfirmingJob(run), signal))
     const recorded = { ...replay, ...omitUndefined({ recording: result.recording, cost: addStarts(replay, result) }) }
     if (result.verdict.valid !== false || replay.verdict.valid === false) return this.excuse(recorded)
     // A valid replay of a few calls shows that the snapshot was to blame. Otherwise the question stays open.
@@ -286,7 +293,7 @@ export class Search {
     const { executor, signal } = this.options
     for (const part of parts) {
       if ((await executor.run(toBranchJob(part, true), signal)).verdict.valid !== false) continue
-      const replay = await executor.run(toFreshJob(part), signal)
+      const replay = await executor.run(toConfirmingJob(part), signal)
       if (replay.verdict.valid === false) return replay
     }
     return undefined

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedCall } from '../../../results/contracts/schedule.ts'
+import type { Fault } from '../../plugin/fault.ts'
 import { readRequestPlan, withRequestPlan } from '../../run/schedule/built-in.ts'
 import type { CandidateGenerator, Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
@@ -29,6 +30,8 @@ import { findCrashTime, type Violation } from './violation.ts'
 const MAX_SEEDS = 16
 /** A run with at most this many episodes is small enough. */
 const MOST_EPISODES = 2
+/** The calls of a proof with at most this many are never removed. */
+const MAX_KEPT_PROOF = 3
 const RACE_SEEDS = 8
 const NARROWING_ROUNDS = 5
 /** A narrower plan tends to show the violation sooner. So it is first tried in a run of this length, s. */
@@ -208,6 +211,20 @@ export const exactStrategy: MinimizerStrategy = {
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
 
+/** Whether a run has at most one fault, which acts at one place, and no call that a pass would try to remove. */
+export const isMinimal = (found: Violation, faults: ReadonlyMap<string, Fault>): boolean => {
+  const { calls, episodes, idle } = found.run.schedule
+  if (calls === undefined || idle !== undefined || episodes.length > 1) return false
+  if (episodes.some(({ fault }) => !faults.get(fault)?.listPoints || faults.get(fault)!.narrow)) return false
+  return calls.length <= 1 || (calls.length <= MAX_KEPT_PROOF && findProofCalls(found).length === calls.length)
+}
+
+/** For a run that is minimal. These passes only make its finding outlast changes of the code, and check its fault. */
+export const keepingStrategy: MinimizerStrategy = {
+  ...exactStrategy,
+  passes: [startCold, shortenRequests, tryEachFault],
+}
+
 /**
  * Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid.
  */
@@ -364,11 +381,11 @@ const removeOneEpisode: CandidateGenerator = ({ run }) =>
 const removeEpisodes: CandidateGenerator = ({ run }) =>
   withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))
 
-/** Generates candidates with chunks of calls removed. If the proof has at most three calls, they are always kept. */
+/** Generates candidates with chunks of calls removed. */
 const removeCalls: CandidateGenerator = (found) => {
   const { run, calls } = found
   const proving = findProofCalls(found)
-  const needed = proving.length <= 3 ? proving : []
+  const needed = proving.length <= MAX_KEPT_PROOF ? proving : []
   const others = calls.filter((call) => !needed.includes(call))
   return withoutParts(others, 8)
     .map((kept) => calls.filter((call) => kept.includes(call) || needed.includes(call)))

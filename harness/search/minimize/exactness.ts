@@ -20,8 +20,11 @@ export interface DeterminismResult {
 }
 
 /**
- * Replays a violation twice, with traces, to check that it repeats byte for byte. If it does, the result includes one
- * of the replays, because the original run did not capture the nodes' messages.
+ * Replays a violation from the start, to check that it repeats byte for byte. If it does, the result includes that
+ * replay, because the original run may lack its files or the nodes' messages.
+ *
+ * The original run had another start, and its digest covers every step and all output. So it serves as the second
+ * replay. Only if the two differ does the cluster start once more, because two traces show where.
  */
 export const checkReplayDeterminism = async (
   violation: Violation,
@@ -30,24 +33,27 @@ export const checkReplayDeterminism = async (
   passingLog?: string,
 ): Promise<DeterminismResult & { readonly replay?: RunResult }> => {
   const job = { kind: 'replay', spec: violation.run, keep: 'always', isTraced: true } as const
-  const replays = await Promise.all([
-    executor.run({ ...job, passingLog }, signal),
-    executor.run({ ...job, withoutReport: true }, signal),
-  ])
+  const replay = await executor.run({ ...job, passingLog }, signal)
+  const isSame = replay.digest !== undefined && replay.digest === violation.result.digest
+  const replays = isSame ? [replay] : [replay, await executor.run({ ...job, withoutReport: true }, signal)]
   if (signal.aborted) return { message: 'not checked whether it replays exactly: interrupted' }
   const difference = findDifference(violation, replays)
   if (difference !== undefined) return { isExact: false, message: `not exact: ${difference}` }
-  rmSync(join(replays[0].folder!, TRACE_FILE))
-  const machine = describeMachine(replays[0].run!.environment)
+  rmSync(join(replay.folder!, TRACE_FILE))
+  const machine = describeMachine(replay.run!.environment)
   const message = `exact: 2 of 2 replays gave the same history, byte for byte, on ${machine}`
-  return { isExact: true, message, replay: replays[0] }
+  return { isExact: true, message, replay }
 }
 
-const findDifference = ({ result }: Violation, replays: readonly RunResult[]): string | undefined => {
+const findDifference = ({ result, anomaly }: Violation, replays: readonly RunResult[]): string | undefined => {
   const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
   if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
+  // A run in memory has no history to compare, but the replays must have its anomaly.
+  const { folder: first = replays[0]!.folder! } = result
+  const isLost = replays.some(({ verdict }) => verdict.anomalies.every(({ type }) => type !== anomaly.type))
   return (
     compareTraces(replays.map(({ folder }) => folder!)) ??
-    replays.flatMap((one) => describeDivergence(result.folder!, one) ?? [])[0]
+    replays.flatMap((one) => describeDivergence(first, one) ?? [])[0] ??
+    (isLost ? `a run from the start does not show ${anomaly.type}` : undefined)
   )
 }

@@ -22,7 +22,7 @@ import { measureVariants } from '../guard/evidence.ts'
 import { applyExcuse, type SearchOptions } from '../loop/search.ts'
 import { choosePolicy } from '../policy/choose.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
-import { exactStrategy } from './exact-passes.ts'
+import { exactStrategy, isMinimal, keepingStrategy } from './exact-passes.ts'
 import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
 import { type Finding, type StoreOptions, storeFinding } from './finding.ts'
 import { minimizeHastily } from './hasty.ts'
@@ -92,7 +92,8 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
   const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
   const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
   const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
-  const slowStrategy = isDeterministic ? exactStrategy : realTimeStrategy
+  const isKept = recordsEvents && isMinimal(found, catalog.faults)
+  const slowStrategy = isKept ? keepingStrategy : isDeterministic ? exactStrategy : realTimeStrategy
   const aiming = recordsEvents && mayPlace && { catalog, mayPlace, record: candidates.record }
   const strategy = isCheap ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
@@ -105,9 +106,10 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
       now,
       until,
     })
+  const next = isKept ? 'it is minimal' : 'minimizing'
   const announce = (violation: Violation): void =>
     printLine(
-      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,
+      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); ${next}`,
     )
   // A candidate always runs to its end, so a limit that is shorter than one run allows none.
   const isTooShort = !isCheap && maxRuns === undefined && limitMs < found.result.tookMs
@@ -126,7 +128,7 @@ export const minimize = async (found: Violation, options: MinimizeOptions): Prom
       })
     : { first: found, smallest: minimizer.best }
   const isLate = clock() >= begun + reducingMs
-  printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
+  if (!isKept) printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const measured = await measure(smallest, options, begun + limitMs - now())
   const passingLog = isDeterministic ? await candidates.findPassingLog(smallest.run) : undefined
   const checked = dependsOnMachine ? await checkReplayDeterminism(smallest, candidates, signal, passingLog) : undefined
@@ -153,6 +155,8 @@ const MAX_REDUCING_RUNS = 20
 
 export type CandidateOptions = Pick<MinimizeOptions, 'catalog' | 'excuse' | 'printLine' | 'signal'> & {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
+  /** Whether a candidate's own report may be shown. */
+  readonly needsFiles?: boolean
 }
 
 /** Makes a violation on virtual time smaller until that is enough, and keeps no files. */
@@ -228,11 +232,14 @@ export class ExecutorCandidateRunner implements CandidateRunner {
   async execute(...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>): Promise<void> {
     const { executor, excuse, signal } = this.options
     const { anomaly } = this
+    // The smallest run is replayed for its files. After a warm start, a run in memory may take other steps than that.
+    const isInMemory = ({ backend, schedule }: RunRecord): boolean =>
+      !this.options.needsFiles && backends[backend].recordsEvents === true && schedule.start !== 'warm'
     const jobs = function* (): Generator<Job> {
       for (const run of runs)
         yield isQuick(run.backend)
           ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
-          : makeVariantJob(run)
+          : { ...makeVariantJob(run), ...(isInMemory(run) && { keep: 'never' }) }
     }
     await measureReproduction({
       executor: {
@@ -264,9 +271,13 @@ export class ExecutorCandidateRunner implements CandidateRunner {
   }
 
   findPassingLog(finding: RunRecord): Promise<string | undefined> {
+    // On virtual time, it continues from the snapshot of the run that has confirmed the violation.
+    const kind = backends[finding.backend].recordsEvents
+      ? ({ kind: 'search', isCaptured: true } as const)
+      : ({ kind: 'replay' } as const)
     return new Experiments<RunResult>().conduct(
       findPassingLog(finding, (run) => this.isPossible(run)),
-      (spec) => this.run({ kind: 'replay', spec, keep: 'always', withoutReport: true }, this.options.signal),
+      (spec) => this.run({ ...kind, spec, keep: 'always', withoutReport: true }, this.options.signal),
     )
   }
 
