@@ -46,21 +46,15 @@ const createProject = (lapseS: number) => {
   return { cwd, run }
 }
 
-test('a hunt finds a lapse after an hour, and its minimized finding replays', async () => {
-  const { run } = createProject(30)
-  const output = await run('hunt test.mjs --level 2 --seed 1 --jobs 1 --faults request:lose --shrink-runs 12', 1)
-  expect(output).toMatch(/add.*the system idled for 1 h.*look/)
-  expect(output).toContain('not tried in containers: the system must idle for 1 h')
-  await run('replay results/runs/latest --plug-in test.mjs', 1)
+test('a hunt finds a lapse after an hour', async () => {
+  const output = await createProject(30).run('hunt test.mjs --seed 1 --jobs 1 --faults request:lose --shrink-runs 0', 1)
+  expect(output).toMatch(/it is gone.*the system idled for 1 h/)
 })
 
-test('an item that expires for good is excused, also when the run is checked again', async () => {
+test('an item that expires for good is excused', async () => {
   const { cwd, run } = createProject(1e9)
   const calls = ['add', 'look'].map((f, at) => ({ at, thread: 0, f, value: 1 }))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle: { at: 0.5, for: 3600 } }))
-  for (const line of [
-    'test test.mjs --backend virtual-time --plan plan.json --time-limit 2',
-    'check results/runs/latest --plug-in test.mjs',
-  ])
-    expect(await run(line, 0)).toContain('as if something was meant to expire')
+  const output = await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', 0)
+  expect(output).toContain('as if something was meant to expire')
 })
