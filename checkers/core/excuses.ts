@@ -101,6 +101,10 @@ export const excuses = {
     says: 'a read showed a write that was never acknowledged, and a power failure took it back',
     needs: 'the engine answers init with shows_unsynced, and the history is valid without those reads',
   },
+  'skipped-keepalive': {
+    says: 'a connection was reset at the end of the faults, before its keepalive was due',
+    needs: 'its peer has lost power, and its socket has keepalives; on virtual time, the next is over 5 min away',
+  },
   'tolerated-anomaly': {
     says: 'transactions showed an anomaly that the test tolerates',
     needs: '--tolerate names it, and the history is valid without the reads that show it',

@@ -23,3 +23,4 @@ testExcuse('left-out-service', 'a server that crashes without that service', jud
 testExcuse('left-out-setting', 'a server that crashes without that setting', judgeCrash('left-out-setting'))
 testExcuse('left-out-file', 'a program that crashes without that file', judgeCrash('left-out-file'))
 testExcuse('lenient-call', 'a server that crashes after such a call', judgeCrash('lenient-call'))
+testExcuse('skipped-keepalive', 'a server that crashes at that reset', judgeCrash('skipped-keepalive'))

@@ -74,12 +74,6 @@ const TABLE: readonly Row[] = [
     { ...SAME_PROCESS, clock: 'right' },
   ],
 
-  [
-    'lose-unsynced',
-    victim,
-    { ...CUT_OFF, ...NAMELESS, unread: 'silent', impatient: 'ETIMEDOUT' },
-    { ...RESTARTED, send: 'ECONNRESET', keepalive: 'ECONNRESET', idle: 'silent', unread: 'silent' },
-  ],
   ['disk-error', victim, { ...UNTOUCHED, write: 'EIO' }, { ...RESTARTED, idle: 'EOF', write: 'written' }],
   ['disk-full', victim, { ...UNTOUCHED, write: 'ENOSPC' }, { ...SAME_PROCESS, write: 'written' }],
   ['disk-stall', victim, { ...UNTOUCHED, write: 'silent' }, { ...SAME_PROCESS, write: 'written' }],
@@ -95,6 +89,14 @@ const TABLE: readonly Row[] = [
   ['membership:shrink', victim, { ...DOWN, ...STOPPED }, REJOINED],
   ['membership:replace', victim, { ...NAMED, ...STOPPED }, REJOINED],
   ['membership:rival-changes', { changes: rivals, periodMs: 100 }, { ...DOWN, ...STOPPED }, REJOINED],
+
+  // It comes last, so that the run ends with its half-open connections.
+  [
+    'lose-unsynced',
+    victim,
+    { ...CUT_OFF, ...NAMELESS, unread: 'silent', impatient: 'ETIMEDOUT' },
+    { ...RESTARTED, send: 'ECONNRESET', keepalive: 'ECONNRESET', idle: 'silent', patient: 'silent', unread: 'silent' },
+  ],
 ]
 
 const listStops = (backend: Backend): readonly Stop[] => {
@@ -146,5 +148,11 @@ describe.each(BACKENDS)('on %s', (backend) => {
 
   test.each(stops.map((stop, nth) => [stop.fault, nth] as const))('a program sees %s as the table says', (_, nth) => {
     expect(seen[nth]).toEqual(stops[nth])
+  })
+
+  test('the run does not wait two hours for a keepalive, and says so', () => {
+    const { excuses } = JSON.parse(readFileSync(join(cwd, 'runs/latest/verdict.json'), 'utf8'))
+    const detail = expect.stringMatching(/^witness would have waited 7\d\d\d s$/)
+    expect(excuses).toContainEqual({ name: 'skipped-keepalive', count: 1, detail })
   })
 })

@@ -6,6 +6,7 @@ import type { IdleTime } from '../../checkers/shared/departures.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedCall } from '../../results/contracts/schedule.ts'
 import type { DiskChange } from './capabilities/disks.ts'
+import type { Lookup } from './capabilities/lookups.ts'
 import type { SentRequest } from './capabilities/requests.ts'
 import type { Topology } from './topology.ts'
 
@@ -21,6 +22,10 @@ export interface RecordedAnswer {
   readonly type: 'answer'
   readonly number: number
   readonly words: string
+}
+
+export interface RecordedLookup extends Lookup {
+  readonly type: 'lookup'
 }
 
 /** A change that a power failure could lose. */
@@ -74,7 +79,14 @@ export interface RecordedMark {
 }
 
 export type RecordedEvent =
-  RecordedMark | RecordedRequest | RecordedAnswer | RecordedUnsynced | RecordedSync | RecordedFileChange | RecordedBoot
+  | RecordedMark
+  | RecordedRequest
+  | RecordedAnswer
+  | RecordedLookup
+  | RecordedUnsynced
+  | RecordedSync
+  | RecordedFileChange
+  | RecordedBoot
 
 /**
  * `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts.

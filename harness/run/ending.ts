@@ -64,6 +64,12 @@ const REPEAT_MS = 1000
 const SHORT_PROBE_MS = 1000
 
 /**
+ * On virtual time, a node with a half-open connection gets this much more time to recover. It is longer than the usual
+ * timeouts of clients that have one, and than a keepalive that the run waits for.
+ */
+const HALF_OPEN_MS = { extra: 360_000, keepalive: 300_000 }
+
+/**
  * If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict.
  */
 export const chooseRecoveryTimeoutMs = (run: RunRecord, readyMs: number): number =>
@@ -75,7 +81,11 @@ export class FinalPhase {
   private finalClients: Interpreter<Call> | undefined
   private stalled = new AbortController().signal
 
-  constructor(private readonly context: FinalPhaseContext) {}
+  private timeoutMs: number
+
+  constructor(private readonly context: FinalPhaseContext) {
+    this.timeoutMs = context.timeoutMs
+  }
 
   /**
    * Heals all faults, waits for recovery and does the final reads.
@@ -108,6 +118,7 @@ export class FinalPhase {
     const begun = environment.clock.now()
     // Heal again, because a node may have crashed after the first heal, when it came across damaged data.
     await this.context.heal()
+    await this.allowForHalfOpenConnections()
     const reason = await this.awaitReady()
     if (signal.aborted) return false
     this.readyAt = environment.clock.now()
@@ -118,9 +129,27 @@ export class FinalPhase {
     return reason === undefined
   }
 
+  /**
+   * After a power failure, a correct peer may wait for a long timeout. Linux sends its first keepalive after two hours,
+   * and no run can wait for that.
+   */
+  private async allowForHalfOpenConnections(): Promise<void> {
+    const { run, cluster, recorder } = this.context
+    const canWait = allowsExtraWait(run)
+    const found = (await cluster.skipKeepalives?.(canWait ? HALF_OPEN_MS.keepalive : 0)) ?? []
+    const parts = found.flatMap(({ node, skippedMs }) =>
+      skippedMs === undefined ? [] : `${node} would have waited ${Math.round(skippedMs / 1000)} s`,
+    )
+    if (parts.length > 0) recorder.recordObservation({ kind: 'left-out', excuse: 'skipped-keepalive', parts })
+    const hasDeadline = run.recoveryTimeoutMs !== undefined || run.progress !== undefined
+    if (!canWait || hasDeadline || found.length === parts.length) return
+    this.timeoutMs += HALF_OPEN_MS.extra
+    cluster.allowLongerRun?.()
+  }
+
   /** Waits for the system, and restarts nodes that have exited. @returns why it is not ready, if it is not */
   private async awaitReady(): Promise<string | undefined> {
-    const { cluster, timeoutMs, signal, countExits } = this.context
+    const { cluster, signal, countExits } = this.context
     let handled = 0
     let exits = await countExits()
     for (let restarts = 0; ;) {
@@ -131,7 +160,7 @@ export class FinalPhase {
         await cluster.processes!.start(cluster.nodes.map(({ name }) => name)).catch(() => {})
       }
       try {
-        await cluster.awaitReady(timeoutMs, signal)
+        await cluster.awaitReady(this.timeoutMs, signal)
         return undefined
       } catch (error) {
         if (signal.aborted) return undefined
@@ -159,7 +188,7 @@ export class FinalPhase {
 
   /** Reads the final state of every node, and retries until the system answers or the recovery timeout expires. */
   private async readFinalState(keys: readonly Key[]): Promise<void> {
-    const { run, recorder, plan, stall, answers, timeoutMs, environment } = this.context
+    const { run, recorder, plan, stall, answers, environment } = this.context
     const { clock } = environment
     recorder.recordObservation({ kind: 'phase', phase: 'final' })
     const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final
@@ -168,7 +197,7 @@ export class FinalPhase {
     this.stalled = stall.watch()
     const signal = AbortSignal.any([this.context.signal, this.stalled])
     const before = { calls: answers.calls, answers: answers.answers }
-    const deadline = this.readyAt + milliseconds(timeoutMs)
+    const deadline = this.readyAt + milliseconds(this.timeoutMs)
     // A store has no election to wait for, and hundreds of its crash states may be unreadable.
     const growth = isStore(run, plan) ? 8 : 1
     for (let pauseNs = milliseconds(REPEAT_MS); !signal.aborted; pauseNs *= growth) {
@@ -197,7 +226,7 @@ export class FinalPhase {
 
   /** Sends more calls to find out whether the system still serves requests. @returns whether it does */
   private async probeService(): Promise<boolean> {
-    const { run, answers, timeoutMs, environment } = this.context
+    const { run, answers, environment } = this.context
     // The history already shows that the system makes no progress.
     if (this.stalled.aborted) return false
     if (this.context.plan.endsWithFinalCalls) return true
@@ -205,7 +234,7 @@ export class FinalPhase {
     const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten
     const findDeadline = (): number =>
       this.shouldWaitForRecovery
-        ? this.silentSince + milliseconds(timeoutMs)
+        ? this.silentSince + milliseconds(this.timeoutMs)
         : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
     const deadline = findDeadline()
     const hasProbed = (isScripted || this.shouldWaitForRecovery) && (await this.probeActions())
@@ -215,8 +244,8 @@ export class FinalPhase {
 
   /** Runs the workload's own probe. @returns whether it has one */
   private async probeActions(): Promise<boolean> {
-    const { run, plan, suspects, answers, timeoutMs, signal } = this.context
-    const calls = plan.probe?.(run.schedule.episodes.length > 0 ? timeoutMs : 0)
+    const { run, plan, suspects, answers, signal } = this.context
+    const calls = plan.probe?.(run.schedule.episodes.length > 0 ? this.timeoutMs : 0)
     if (calls === undefined) return false
     const record: RunSettings<Call>['record'] = (event) => {
       suspects?.handleEvent(event as HistoryEvent)
@@ -243,14 +272,14 @@ export class FinalPhase {
 
   /** Runs a probe and records its result. @returns whether the probe reached its goal */
   private async probe(goal: ProbeRequest['goal'], deadline: number, goalDeadline = deadline): Promise<boolean> {
-    const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
+    const { interpreter, generators, safe, signal, recorder, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
     const limits = { goal, deadline, goalDeadline, isStore: isStore(this.context.run, this.context.plan) }
     const { answeredKinds } = this.context.answers
     const result = await probe({ interpreter, generators, safe, answeredKinds, suspects, signal, ...limits })
     if (signal.aborted) return false
     const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)
-    recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs })
+    recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs: this.timeoutMs })
     return result.error === undefined
   }
 

@@ -100,6 +100,7 @@ sub open_connections {
     my $socket = $held{$name} = connect_to($address, $PORT{ $name eq 'unread' ? 'unread' : 'echo' });
     syswrite $socket, $name;
     receive($socket, $PATIENCE_S) unless $name eq 'unread';
+    $socket->sockopt(SO_KEEPALIVE, 1) if $name eq 'patient';
     my $probes = { keepalive => 100, impatient => 1 }->{$name} or next;
     setsockopt $socket, IPPROTO_TCP, $_, 1 for TCP_KEEPIDLE, TCP_KEEPINTVL;
     setsockopt $socket, IPPROTO_TCP, TCP_KEEPCNT, $probes;
@@ -138,7 +139,7 @@ my %SENSES = (
   lookup   => sub { look_up('victim') },
   replicas => sub { look_up('service') },
   connect  => sub { my $socket = dial(@_); ref $socket ? 'accepted' : $socket },
-  (map { my $name = $_; $name => sub { watch($name, @_) } } qw(idle farewell unread keepalive impatient)),
+  (map { my $name = $_; $name => sub { watch($name, @_) } } qw(idle farewell unread keepalive patient impatient)),
   send => sub {
     return $ended{send} if $ended{send};
     $is_pinging ||= syswrite $held{send}, 'echo' or return $ended{send} = error_name();

@@ -10,7 +10,7 @@ const stop = z.object({ fault: z.string(), plan: z.json(), during: sights, after
 export type Stop = z.infer<typeof stop>
 type Faults = Readonly<Record<string, Fault | FaultFamily>>
 
-const CONNECTIONS = ['idle', 'farewell', 'unread', 'send', 'keepalive', 'impatient']
+const CONNECTIONS = ['idle', 'farewell', 'unread', 'send', 'keepalive', 'patient', 'impatient']
 const POLL_MS = 50
 
 const command = (cluster: Cluster, words: readonly string[]) => cluster.exec('witness', ['perl', '/probe.pl', ...words])

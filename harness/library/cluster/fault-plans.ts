@@ -244,6 +244,11 @@ export interface FaultPlans {
     readonly request?: string
     readonly nth?: number
   }
+  /** Holds the lookups of a name until the episode ends. */
+  readonly 'request:delay-lookup': {
+    readonly from?: string
+    readonly name?: string
+  }
   /** Holds the request until the episode ends. */
   readonly 'request:delay': FaultPlans['request:delay-answer']
   /** Answers with HTTP 429 or 503, or with a serialization failure of PostgreSQL. */
@@ -255,6 +260,8 @@ export interface FaultPlans {
     readonly times?: number
     readonly status?: 429 | 503
   }
+  /** Fails the lookups of a name until the episode ends. */
+  readonly 'request:fail-lookup': FaultPlans['request:delay-lookup']
   /** Resets the clients’ connections while a node waits for the answer. */
   readonly 'request:hang-up': FaultPlans['request:delay-answer']
   /** Kills the sender or the receiver of the request. */

@@ -11,6 +11,7 @@ import {
 import cut from './cut.ts'
 import error from './error.ts'
 import kill from './kill.ts'
+import { delayLookup, failLookup } from './lookup.ts'
 import {
   DELAYS_S,
   describeHit,
@@ -154,8 +155,10 @@ export default {
     'cut-answer': { ...cutAnswer, plan: planRequestOfNode },
     cut,
     'delay-answer': delayAnswer,
+    'delay-lookup': delayLookup,
     delay,
     error,
+    'fail-lookup': failLookup,
     'hang-up': hangUp,
     kill,
     'lose-answer': loseAnswer,

@@ -23,13 +23,13 @@ import {
 } from '../../../harness/index.ts'
 
 /** How long an injection waits for its request. */
-const WAIT_S = 5
+export const WAIT_S = 5
 /** How long it waits for each further one. */
 const RETRY_S = 2
 /** More than the usual size of a pool of connections. */
 const MANY_TIMES = 12
 /** An episode begins at most this long before its request. Episodes that begin together share more of their runs. */
-const LEAD_S = 2
+export const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
 const MAX_ANSWERS = 3
 /** Encrypted requests of one size may do different things. Those to outside hosts are few, so this many count. */

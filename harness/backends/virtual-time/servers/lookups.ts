@@ -16,6 +16,10 @@ export const createLookups = (
     record?.({ type: 'trap' }, time)
     clock.after(time - clock.now(), () => waiting.get(fate)?.({ from: names[node]!, name }))
   })
+  if (record !== undefined) {
+    supervisor.send('record_lookups', {})
+    supervisor.listen('lookup', ({ node, name }, time) => record({ type: 'lookup', from: names[node]!, name }, time))
+  }
   const set = (fate: LookupFate, from: readonly string[], name = ''): void =>
     supervisor.send('disturb_lookups', {
       fate: FATES.indexOf(fate),

@@ -111,6 +111,6 @@ test.each([
     await sleep(nodes.clock, seconds(0.5))
     await lookups.release(fate)
     expect((await printed).split('\n')).toEqual(expected)
-    expect(events.map(({ type }) => type)).toEqual(['trap'])
+    expect(events.map(({ type }) => type)).toEqual(['lookup', 'trap', 'lookup', 'lookup'])
   }),
 )
