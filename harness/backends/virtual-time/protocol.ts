@@ -91,7 +91,7 @@ export const COMMANDS = {
     action: 'integer',
   },
   change_packet: { id: 'integer', forward: 'bytes', reply: 'bytes', ending: 'integer' },
-  slice_link: { ...LINK, slicing: 'integer' },
+  slice_link: { ...LINK, slicing: 'integer', isQuick: 'flag' },
   clear_trap: { id: 'integer' },
   add_disk: { ...NODE, folder: 'text', rules: 'integer' },
   stall_disk: { ...NODE, isOn: 'flag' },

@@ -284,6 +284,7 @@ export interface FaultPlans {
     readonly from?: string
     readonly to?: string
     readonly way?: 'first-byte' | 'head' | 'middle' | 'letter' | 'last-byte' | 'joined' | 'everywhere' | 'in-turn'
+    readonly afterwards?: 'slices-stay'
   }
   /** Stops the sender gracefully (SIGTERM) while it waits for the answer. */
   readonly 'request:stop': FaultPlans['request:delay-answer']

@@ -93,8 +93,11 @@ export interface Requests {
    * @returns undefined if the connection has ended before
    */
   cut(owner: string, departure: Departure): Promise<CutMessage | undefined>
-  /** Changes how the bytes arrive on exactly these links. All of them arrive, in their order. */
-  slice(links: readonly Link[], slicing: Slicing): Promise<void>
+  /**
+   * Changes how the bytes arrive on exactly these links. All of them arrive, in their order.
+   * @param afterwards stays after `stopSlicing`. Each of its slices follows as soon as the receiver has read the last
+   */
+  slice(links: readonly Link[], slicing: Slicing, afterwards?: Slicing): Promise<void>
   stopSlicing(): Promise<void>
   /** The links on which the last `slice` has changed a message. */
   listSliced(): Promise<readonly Link[]>

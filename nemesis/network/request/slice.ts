@@ -22,6 +22,8 @@ const schema = z.strictObject({
   to: requestFields.to,
   /** Where each message is divided. With `in-turn`, each kind of message gets all the other ways. */
   way: z.enum(SLICINGS).default('in-turn'),
+  /** The messages are still sliced after the episode, but without delay. So the system must recover under slices. */
+  afterwards: z.literal('slices-stay').exactOptional(),
 })
 type Plan = z.infer<typeof schema>
 
@@ -43,6 +45,10 @@ const MANY_CALLS = 10
 /** Sliced messages are slower, so an episode lasts this much longer than they took without it; s. */
 const MARGIN_S = { least: 0.1, perRequest: 0.02 }
 
+/** A join always delays. With turns, a call would sooner or later meet only those that it can bear. */
+const findStayingWay = (way: Slicing): Slicing | undefined =>
+  way === 'joined' ? undefined : way === 'in-turn' ? 'everywhere' : way
+
 const listPoints = (run: RecordedRun): readonly FaultPoint<Plan>[] => {
   const { fromS, untilS } = run
   // An episode needs an end. And after another fault, the messages are mostly the same again.
@@ -63,45 +69,49 @@ const listPoints = (run: RecordedRun): readonly FaultPoint<Plan>[] => {
     isBasic: isBusy,
     at: fromS,
     for: Math.ceil(1e4 * lengthS) / 1e4,
-    plan: { way },
+    // An error is allowed during any fault. Only the end of the run shows that a call can never succeed.
+    plan: { way, ...(isBusy && { afterwards: 'slices-stay' }) },
   }))
 }
 
-export default defineFault<Plan, { readonly way: Slicing }, 'requests'>({
+export default defineFault<Plan, Pick<Plan, 'way' | 'afterwards'>, 'requests'>({
   summary: 'delivers all messages in slices, or several in one read',
   schema,
   isOnlyIfNamed: true,
   acts: 'links',
   needs: ['requests'],
   evidence: 'the supervisor counts the messages that it has divided or joined',
-  unknownNodes: ({ way: _, ...ends }, topology) => sharedRequestFaultFields.unknownNodes({ ...ends, nth: 1 }, topology),
+  unknownNodes: (plan, topology) => sharedRequestFaultFields.unknownNodes({ ...plan, nth: 1 }, topology),
   plan: () => ({ way: 'in-turn' }),
   listPoints,
   // The turns shift when the minimizer removes a call, so it first looks for the one way, and then for the one link.
   narrow(plan, { healEvidence }) {
     if (plan.way === 'in-turn') return [...SINGLE_WAYS.slice(1), SINGLE_WAYS[0]!].map((way) => ({ ...plan, way }))
     const { links = [] } = (healEvidence.details ?? {}) as { links?: readonly Link[] }
+    const { afterwards, ...brief } = plan
     return [
+      ...(afterwards ? [brief] : []),
       ...(plan.way === 'everywhere' ? SINGLE_WAYS.slice(1).map((way) => ({ ...plan, way })) : []),
       ...(links.length > 1 ? links.map((link) => ({ ...plan, ...link })) : []),
     ]
   },
-  async inject(cluster, { from, to, way }) {
+  async inject(cluster, { from, to, ...done }) {
+    const { way, afterwards } = done
     const members = listEndpoints(cluster)
     const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
     const links = senders.flatMap((from) => receivers.flatMap((to) => (from === to ? [] : { from, to })))
-    await cluster.requests.slice(links, way)
+    await cluster.requests.slice(links, way, afterwards && findStayingWay(way))
     const ends = new Set([...senders, ...receivers].filter((name) => name !== CLIENTS))
-    return { targets: [...ends], done: { way } }
+    return { targets: [...ends], done }
   },
   observe: async (_, { done }) => ({ held: true, summary: `messages arrive ${WAYS[done.way][0]}` }),
   firesLater: true,
   remark: async (cluster) =>
     (await cluster.requests.listSliced()).length > 0 ? undefined : 'no message that it could change was sent',
   heal: (cluster) => cluster.requests.stopSlicing(),
-  healed: async (cluster) => ({
+  healed: async (cluster, { done }) => ({
     held: true,
-    summary: 'messages arrive as they were sent',
+    summary: done.afterwards ? 'no message is delayed, but the slices stay' : 'messages arrive as they were sent',
     details: { links: await cluster.requests.listSliced() },
   }),
 })

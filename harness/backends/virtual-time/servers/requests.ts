@@ -51,6 +51,7 @@ export class SupervisedRequests implements Requests {
   private lastId = 0
   private readonly owned = new Map<string, number>()
   private sliced: readonly { readonly from: number; readonly to: number }[] = []
+  private laterSlicing: Slicing | undefined
   private readonly waiting = new Map<number, (hit: readonly [SentRequest, Buffer]) => void>()
 
   /** @param names the jails in the order of their indexes, including `clients` */
@@ -142,15 +143,20 @@ export class SupervisedRequests implements Requests {
     return undefined
   }
 
-  async slice(links: readonly Link[], slicing: Slicing): Promise<void> {
-    await this.stopSlicing()
+  async slice(links: readonly Link[], slicing: Slicing, afterwards?: Slicing): Promise<void> {
+    this.setSlicing(undefined, false)
     this.sliced = links.map(({ from, to }) => ({ from: this.names.indexOf(from), to: this.names.indexOf(to) }))
-    for (const link of this.sliced)
-      this.world.supervisor.send('slice_link', { ...link, slicing: 1 + SLICINGS.indexOf(slicing) })
+    this.laterSlicing = afterwards
+    this.setSlicing(slicing, false)
   }
 
   async stopSlicing(): Promise<void> {
-    for (const link of this.sliced) this.world.supervisor.send('slice_link', { ...link, slicing: 0 })
+    this.setSlicing(this.laterSlicing, true)
+  }
+
+  private setSlicing(way: Slicing | undefined, isQuick: boolean): void {
+    const slicing = way === undefined ? 0 : 1 + SLICINGS.indexOf(way)
+    for (const link of this.sliced) this.world.supervisor.send('slice_link', { ...link, slicing, isQuick })
   }
 
   async listSliced(): Promise<readonly Link[]> {

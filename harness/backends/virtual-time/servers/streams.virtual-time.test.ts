@@ -46,6 +46,7 @@ const talk = (client: string, kind?: string, given: object = {}, reaction = '') 
     const cluster = { nodes, requests, sleep: (ms: number) => sleep(clock, milliseconds(ms)) } as never
     const fault = faults.get(`request:${kind}`)
     const injection = await fault?.inject(cluster, fault.schema.parse({ from: 'a', to: 'b', ...given }))
+    if ('afterwards' in given) await fault!.heal(cluster)
     const [sender, receiver] = await outputs
     return {
       sender,
@@ -85,6 +86,15 @@ parts = [random.randbytes(random.choice([1, 2, 50, 900, 20000])) for _ in range(
 send(*parts, gap=0.0005); start = time.time(); s.shutdown(1); back = s.makefile("rb").read()
 print(back == b"".join(parts), time.time() - start < 0.1)`
   expect((await talk(client, 'slice', {}, 's.sendall(data)')).sender).toBe('True True')
+})
+
+test('slices that stay after their episode still divide each message, and take almost no time', async () => {
+  const client = `start = time.time()
+for _ in range(3): s.send(${NOTE}); s.recv(9)
+print(time.time() - start < 0.003)`
+  const reaction = 'if data == b"x": s.send(b"done")'
+  const { sender, receiver } = await talk(client, 'slice', { afterwards: 'slices-stay' }, reaction)
+  expect([sender, receiver]).toEqual(['True', `${'1 43 10 4 5 1 '.repeat(3)}close after 0.0`])
 })
 
 test('slices that have changed no message do not count', async () => {

@@ -161,8 +161,7 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
     else reverse->is_full = packet->sent < end;
     if (reverse->is_full) return;
     if (size > 0 && end < packet->size) {
-      /* The gaps count from when the packet was due, so a busy connection builds up no backlog. */
-      packet->due += SLICE_GAP;
+      packet->due = schedule_slice(&packet->slices, packet->due);
       return;
     }
   }
@@ -175,7 +174,10 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
 static long deliver_packets(Connection *connection, Stream *stream, Stream *reverse) {
   while (stream->first && !reverse->is_full && !stream->link->is_held) {
     if (is_trap_set(stream->first->holder)) break;
-    if (stream->first->due > now()) return stream->first->due;
+    Packet *first = stream->first;
+    if (first->sent > 0 && is_slice_early(&first->slices, first->sent_at))
+      first->due = schedule_slice(&first->slices, first->due);
+    if (first->due > now()) return first->due;
     if (!is_unreachable(stream->from.node, reverse->from.node) && admit_packet(stream->link))
       deliver_packet(connection, stream, reverse);
     else if (has_aborted(stream) || stream->is_forgotten) {

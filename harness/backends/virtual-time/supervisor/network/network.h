@@ -95,6 +95,7 @@ typedef struct {
   long delayed;                  /* packets since its delay was set */
   long echoes[LINK_FAULT_KINDS]; /* schism's own among the packets that each fault has touched */
   long slicing, sliced;          /* a `Slicing`, and the packets that it has changed */
+  bool slices_quickly;
 } Link;
 Link *find_link(const Node *from, const Node *to);
 void note_receipt(const Node *node);
@@ -105,13 +106,16 @@ int count_copies(Link *link);
 long measure_round_trip(const Node *from, const Node *to, long *answers);
 
 /* slices.c */
-#define SLICE_GAP (2 * MILLISECOND)
 #define JOIN_TIME (20 * MILLISECOND)
 typedef struct {
   uint32_t cuts[PLACE_COUNT]; /* in no order; 0 is none */
   bool waits;                 /* for the next packets, so that they arrive in one read */
+  bool is_quick;
+  long steps; /* of all threads, when a quick slice began to wait */
 } Slices;
 Slices plan_slices(Link *link, Bytes packet);
+long schedule_slice(Slices *slices, long due);
+bool is_slice_early(const Slices *slices, long sent_at);
 size_t find_slice_end(const Slices *slices, size_t start, size_t size);
 
 /* connect.c */
