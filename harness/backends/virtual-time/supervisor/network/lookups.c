@@ -24,7 +24,7 @@ SERVE(disturb_lookups) {
 
 /* A resolver asks for both families of addresses, which counts as one lookup. */
 LookupFate note_lookup(const Node *asker, const char *name, int type) {
-  int node = asker - nodes;
+  long node = asker - nodes;
   if (is_recording && type == ns_t_a) SEND(lookup, .node = node, .name = name);
   for (LookupFate fate = FAIL_LOOKUP; fate <= HOLD_LOOKUP; fate++) {
     LookupFault *fault = &faults[fate];
