@@ -67,12 +67,10 @@ const reports: Readonly<Record<string, Report>> = {
     install: npm,
     versions: ['multer', '2.1.1', '2.2.0'],
     others: { express: '5.1.0' },
-    missingFault: 'a client that leaves within its request',
   },
   'node-redis-slices': {
     install: npm,
     versions: ['@redis/client', '5.8.3', '5.9.0'],
-    missingFault: 'an answer that arrives in slices',
   },
   'pq-partial-row': { install: go, versions: ['github.com/lib/pq', '1.12.1', '1.12.2'] },
   'psycopg-pool-cancel': {

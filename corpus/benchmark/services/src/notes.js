@@ -16,4 +16,4 @@ export const serve = (write, read) =>
     } catch (error) {
       answer(503, error.message)
     }
-  }).listen(process.env.SOCKET ?? 8080)
+  }).listen(8080)
