@@ -50,8 +50,10 @@ export const excuseExpiry = (checker: string, verdict: Verdict, history: History
   if (idle === undefined || evidence === undefined) return verdict
   const problem = verdict.valid === false ? verdict.anomalies[0]!.summary : verdict.reason
   const detail = `after ${formatAge(idle.forS)} of idling, ${truncate(problem, 200)}`
-  if (evidence.cause === 'unknown')
-    return { valid: 'unknown', reason: `${detail}; no other run could show whether something was meant to expire` }
+  if (evidence.cause === 'unknown') {
+    const reason = `${detail}; no other run could show whether something was meant to expire`
+    return { valid: 'unknown', code: 'no-reference', reason }
+  }
   const name = evidence.cause === 'suspension' ? 'suspended' : 'expired'
   return { valid: true, excuses: [...(verdict.excuses ?? []), { name, count: 1, detail }] }
 }

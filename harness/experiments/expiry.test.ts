@@ -29,7 +29,12 @@ interface Settings {
 const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) => boolean, settings: Settings = {}) => {
   const { checker = 'actions', forS = 3600, isSuspended, mayLogIn = false, isRefused = false, reasons = [] } = settings
   const suspension = isSuspended && { suspension: { afterS: 100, forS: forS - 200 } }
-  const actions = [{ action: 'buy', replica: 'api', attempts: 9, successes: 0, isRefused }]
+  const stopped = { replica: 'api', attempts: 9, successes: 0 }
+  const actions = [
+    { ...stopped, action: 'buy', isRefused },
+    { ...stopped, action: 'look', hasOldInputs: true },
+    { ...stopped, action: 'return', hasOldInputs: true, isUnsent: true, isRefused: true },
+  ]
   const seen: Observation[] = [
     { kind: 'idle', atS: 1, forS, timers: [], ...suspension },
     { kind: 'action-probe', actions },

@@ -45,10 +45,10 @@ const withIdle = (run: RunRecord, idle: Schedule['idle']): RunRecord => {
   return { ...run, schedule: { ...schedule, ...(idle && { idle }) } }
 }
 
-/** Whether the actions that no longer work end in errors, although their inputs are new. */
+/** Whether the actions that no longer work end in errors, one of them although its inputs are new. */
 const failsWithErrors = (history: History): boolean => {
-  const stopped = readActionProbe(history)?.filter(({ successes }) => successes === 0)
-  return stopped === undefined || (stopped.length > 0 && stopped.every((one) => !one.isRefused && !one.hasOldInputs))
+  const stopped = readActionProbe(history)?.filter(({ successes, isUnsent }) => successes === 0 && !isUnsent)
+  return stopped === undefined || (stopped.every((one) => !one.isRefused) && stopped.some((one) => !one.hasOldInputs))
 }
 
 /** Returns those of the checkers whose failure needs no suspension. */

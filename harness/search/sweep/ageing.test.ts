@@ -38,6 +38,7 @@ interface Worker {
   readonly timers?: RecordedIdleTime['timers']
   /** Whether it is suspended from the 100th second until the last 20. */
   readonly polls?: boolean
+  readonly systemCalls?: number
   hasExpired?(run: RunRecord): boolean
 }
 
@@ -78,14 +79,17 @@ const search = (worker: Worker) => {
     sweep,
   )
   const aged: RunRecord['schedule'][] = []
+  let runsBeforeHour = 0
   for (let chosen = samples.next(); typeof chosen !== 'string'; chosen = sweep.next()) {
     const { run, learn } = chosen
     if (run.schedule.idle) aged.push(run.schedule)
+    else if (aged.length === 1) runsBeforeHour++
     const excuses = worker.hasExpired?.(run) ? [{ name: 'expired', count: 1 }] : []
     const result = {
       verdict: { valid: true, outcome: 'valid', reasons: [], excuses },
       activity: { faults: { any: run.schedule.episodes.length } },
       tookMs: 1,
+      cost: { systemCalls: worker.systemCalls ?? 0 },
       recording: record(run, worker),
     } as unknown as RunResult
     void learn!(result)
@@ -94,6 +98,7 @@ const search = (worker: Worker) => {
   const faulted = aged.filter(({ episodes }) => episodes.length === 1)
   return {
     aged,
+    runsBeforeHour,
     faulted,
     hits: [...new Set(faulted.map(({ episodes, idle }) => `${Object(episodes[0]!.plan).request} ${idle!.for}`))],
     line: describeAge(measureSweep(sweep)!.scope.age!),
@@ -106,6 +111,11 @@ test('a system that shows nothing new idles three times, and gets no faults then
     [59.6, 3599.6, 86_399.6].map((s) => [s, 0]),
   )
   expect(line).toBe('age: the system became 24 h old')
+})
+
+test('if idling is costly, the likeliest faults of the young system come before the greater ages', () => {
+  expect(search({}).runsBeforeHour).toBe(0)
+  expect(search({ systemCalls: 100_000 }).runsBeforeHour).toBeGreaterThan(0)
 })
 
 test('a renewal without a timer gets faults and a rival, at the first age that has it', () => {

@@ -35,6 +35,8 @@ const NEAR_S = 2
 const MAX_AIMS = { timer: 3, request: 4 }
 /** A minute mostly shows new connections, which a first use has too, at less cost. */
 const RANK = { age: -2, request: -1, timer: 0.4, placeOfMinute: 1, place: -0.5 }
+/** An old system that polls costs as much as a pack of faults. So its runs are put back by 1 for so many system calls. */
+const PENALTY = { systemCalls: 15_000, max: 4 }
 
 export interface AgedProbe {
   readonly level: 2
@@ -80,6 +82,8 @@ export class Ageing {
   /** The kinds of timers and the places that have had their turn. */
   private readonly seen = new Set<string>()
   private readonly aims: { readonly cause: keyof typeof MAX_AIMS; readonly forS: number }[] = []
+  /** What the cost of the last run adds to the ranks. */
+  private penalty = 0
 
   constructor(private readonly options: AgeingOptions) {}
 
@@ -110,6 +114,7 @@ export class Ageing {
     const script = last ? this.toScript(last, age) : this.splitSample(age)
     const review = (result: RunResult): AgedPlaces => {
       const recording = result.recording!
+      this.penalty = Math.min(PENALTY.max, (result.cost?.systemCalls ?? 0) / PENALTY.systemCalls)
       if (hasExpired(result)) log.expiredS = Math.min(log.expiredS ?? Infinity, age.forS)
       onResult?.(result)
       const isSound = !hasExpired(result) && result.verdict.outcome !== 'violation'
@@ -117,14 +122,14 @@ export class Ageing {
       for (const { place } of points) log.unreached.delete(place)
       const found = {
         places: new Set(points.map(({ place }) => place)),
-        rank: age.forS < AGES[0].forS ? RANK.placeOfMinute : RANK.place,
+        rank: (age.forS < AGES[0].forS ? RANK.placeOfMinute : RANK.place) + this.penalty / 2,
       }
       this.addSets(age, found, points, recording)
       if (isSound) this.addAims(age, recording.idle!)
       return found
     }
     const untilS = script.calls.at(-1)!.at + watchS
-    addProbe({ level: 2, script, rank, untilS, review, ...(last && { set: last }) })
+    addProbe({ level: 2, script, rank: rank + this.penalty, untilS, review, ...(last && { set: last }) })
   }
 
   /** The whole sample, with the idle time in its middle or before it. */
