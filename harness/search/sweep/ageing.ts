@@ -35,7 +35,7 @@ const NEAR_S = 2
 const MAX_AIMS = { timer: 3, request: 4 }
 /** A minute mostly shows new connections, which a first use has too, at less cost. */
 const RANK = { age: -2, request: -1, timer: 0.4, placeOfMinute: 1, place: -0.5 }
-/** An old system that polls costs as much as a pack of faults. So its runs are put back by 1 for so many system calls. */
+/** An old system that polls is costly. So its runs are put back by 1 for so many system calls. */
 const PENALTY = { systemCalls: 15_000, max: 4 }
 
 export interface AgedProbe {
