@@ -154,6 +154,7 @@ export const QUERIES = {
 
 export const EVENTS = {
   done: { nextWake: 'integer', steps: 'integer', digest: 'text' },
+  overflow: { size: 'integer' },
   find_places: { pid: 'integer', purpose: 'integer', fd: 'integer' },
   threaded: { node: 'integer', path: 'text' },
   covered: { table: 'integer' },

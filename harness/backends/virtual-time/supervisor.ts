@@ -360,6 +360,8 @@ export class Supervisor implements ClockedProcess {
       this.nextWake = nextWake
       this.digest = digest
     },
+    // Without an event at this time, the clock would jump to the next one while threads can still run.
+    overflow: (_, time) => this.at(time, () => {}),
     difference: ({ tree, kind, cause, text }, time) => {
       const node = this.owners.get(tree)?.name ?? 'clients'
       const difference = { node, kind: kind as KernelDifference['kind'], cause, text }

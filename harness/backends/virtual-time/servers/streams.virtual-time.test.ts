@@ -82,7 +82,7 @@ test('joined messages arrive in one read, which they do not by themselves', asyn
 
 test('a busy connection gets all its bytes in order under slices, and builds up no backlog', async () => {
   const client = `import random; random.seed(1)
-parts = [random.randbytes(random.choice([1, 2, 50, 900, 20000])) for _ in range(60)]
+parts = [random.randbytes(random.choice([1, 2, 50, 900, 200000])) for _ in range(60)]
 send(*parts, gap=0.0005); start = time.time(); s.shutdown(1); back = s.makefile("rb").read()
 print(back == b"".join(parts), time.time() - start < 0.1)`
   expect((await talk(client, 'slice', {}, 's.sendall(data)')).sender).toBe('True True')

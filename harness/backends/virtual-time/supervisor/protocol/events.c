@@ -20,6 +20,8 @@ bool take_pause(void) {
   return was_asked;
 }
 
+bool has_many_events(void) { return events.size > MAX_WAITING_EVENTS; }
+
 static void write_integer(long value) {
   char text[24];
   append(&events, text, sprintf(text, " %ld", value));
@@ -44,7 +46,7 @@ static void end_message(void) {
   if (contents.size > 0) append(&events, contents.data, contents.size);
   contents.size = 0;
   /* A process tree that floods its log must not fill the supervisor's memory. */
-  if (events.size > MAX_WAITING_EVENTS) pause_after_turn();
+  if (has_many_events()) pause_after_turn();
 }
 
 void discard_events(void) { events.size = 0; }

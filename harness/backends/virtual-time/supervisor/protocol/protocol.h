@@ -54,6 +54,7 @@
 /* events.c */
 void pause_after_turn(void);
 bool take_pause(void);
+bool has_many_events(void);
 void discard_events(void);
 size_t measure_events(void);
 void flush_events_from(size_t start);

@@ -96,6 +96,7 @@ static long run_until(long limit) {
 
 SERVE(run) {
   long next_wake = run_until(in.limit);
+  if (has_many_events()) SEND(overflow, .size = measure_events());
   report_unsynced();
   char text[17];
   snprintf(text, sizeof text, "%016lx", digest);
