@@ -9,10 +9,10 @@ typedef struct {
 } LookupFault;
 
 static LookupFault faults[2];
-static bool is_recording;
+static bool records_lookups;
 Link held_lookups;
 
-SERVE(record_lookups) { is_recording = true; }
+SERVE(record_lookups) { records_lookups = true; }
 
 SERVE(disturb_lookups) {
   LookupFault *fault = &faults[in.fate == HOLD_LOOKUP];
@@ -25,7 +25,7 @@ SERVE(disturb_lookups) {
 /* A resolver asks for both families of addresses, which counts as one lookup. */
 LookupFate note_lookup(const Node *asker, const char *name, int type) {
   long node = asker - nodes;
-  if (is_recording && type == ns_t_a) SEND(lookup, .node = node, .name = name);
+  if (records_lookups && type == ns_t_a) SEND(lookup, .node = node, .name = name);
   for (LookupFate fate = FAIL_LOOKUP; fate <= HOLD_LOOKUP; fate++) {
     LookupFault *fault = &faults[fate];
     if (!fault->from[node] || (*fault->name && strcasecmp(name, fault->name))) continue;
