@@ -83,7 +83,8 @@ test('each partition hits the node that has last taken over, and bursts follow t
 })
 
 test('a run says so if the traffic shows no leader', async () => {
-  const { events, changes } = await run('gossip', { episodes: [isolate(1)] })
+  // After a second with only two nodes, the one whose messages come first would look like a leader.
+  const { events, changes } = await run('gossip', { episodes: [{ ...isolate(1), for: 0.5 }] })
   expect(changes).toEqual([])
   expect(JSON.stringify(events)).toContain('the traffic shows no leader')
 })

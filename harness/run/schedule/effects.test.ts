@@ -25,8 +25,12 @@ const topology = {
 /** Fields that no drawn plan has. Each fault gets those that its schema accepts. */
 const RARE_FIELDS = [{}, { force: true }, { request: 'POST /charges' }, { losesUnsynced: true, keeps: {} }]
 
+/** These came after the first release, so every history stores their effects. */
+const LATER_FAULTS = ['request:delay-lookup']
+const earlierFaults = [...faults].filter(([name]) => !LATER_FAULTS.includes(name))
+
 // A failure is no bug: such histories then store `effects`, and a replay of an earlier one is no longer identical.
-test.each([...faults])('the effects of %s are those that a stored history implies', (f, fault) => {
+test.each(earlierFaults)('the effects of %s are those that a stored history implies', (f, fault) => {
   const plans = [0, 1, 2, 3]
     .map((nth) => fault.plan(topology, random(nth), nth) as object)
     .flatMap((plan) => RARE_FIELDS.map((fields) => ({ ...plan, ...fields }) as Json))
