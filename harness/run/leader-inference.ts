@@ -25,12 +25,15 @@ const MARGIN = 1.25
  */
 const STEADY_MS = { first: 1000, later: 150 }
 const MIN_MESSAGES = 10
+/** If all talk to all, the first to send gets the bonus. So the first leader also needs more than an equal share. */
+const FIRST_SHARE_MARGIN = 1.125
 const BYPASSED_SCORE = 0.3
 /** A node still sends if this much is left of its messages. One message fades to that in 350 ms. */
 const MIN_SENT = 0.2
 
 interface Score {
   readonly node: string
+  readonly share: number
   readonly score: number
 }
 
@@ -75,7 +78,10 @@ export class LeaderInference {
     this.now = now
     const scores = this.score()
     this.busiest = scores[0]!.node
-    const outstanding = scores[0]!.score > MARGIN * (scores[1]?.score ?? 0) ? this.busiest : undefined
+    const { score, share } = scores[0]!
+    const mayLead =
+      this.candidate !== undefined || scores.length < 3 || share > (FIRST_SHARE_MARGIN * 2) / scores.length
+    const outstanding = mayLead && score > MARGIN * (scores[1]?.score ?? 0) ? this.busiest : undefined
     this.chooseCandidate(outstanding, scores, messages)
     this.confirmCandidate(outstanding, scores, lastWriteAt)
   }
@@ -145,6 +151,7 @@ export class LeaderInference {
     return [...this.recent]
       .map(([node, one]) => ({
         node,
+        share: one.messages / messages,
         score: (one.messages / messages) * (1 + (UNPROMPTED_BONUS * one.unprompted) / unprompted),
       }))
       .sort((a, b) => b.score - a.score)

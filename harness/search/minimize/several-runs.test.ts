@@ -6,7 +6,7 @@ import type { Violation } from './violation.ts'
 
 const hunt = huntFactory('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
 const violations: Violation[] = []
-for (const seed of [26, 41, 44, 46]) violations.push((await simulateSeed(hunt, seed)).findViolation('stale-read')!)
+for (const seed of [26, 24, 25, 37]) violations.push((await simulateSeed(hunt, seed)).findViolation('stale-read')!)
 const found = violations[0]!
 
 /** Returns a function that finds the next run with the same anomaly. */
