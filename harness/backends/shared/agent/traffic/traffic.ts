@@ -135,21 +135,24 @@ const countByRules = (agentOf: AgentLookup, topology: Topology) => {
   const counting = new Map<Shaping['kind'], readonly NetworkMember[]>()
   const nft = (member: NetworkMember, words: readonly string[], script?: string): Promise<string> =>
     agentOf(member).runIn(member.pid, ['nft', ...words], script)
-  const clear = async (kind: Shaping['kind']): Promise<void> => {
-    const script = deleteTables([nameCountingTable(kind)])
-    await Promise.all((counting.get(kind) ?? []).map((member) => nft(member, ['-f', '-'], script)))
-    counting.delete(kind)
-  }
+  const tables = new Map<NetworkMember['name'], { readonly member: NetworkMember; readonly names: Set<string> }>()
   return {
-    clear,
+    // The kernel drops all held packets when a chain is deleted, so the tables stay until the last shaping ends.
+    clear: async (kind: Shaping['kind']): Promise<void> => {
+      if (!counting.delete(kind) || counting.size > 0) return
+      const all = [...tables.values()]
+      tables.clear()
+      await Promise.all(all.map(({ member, names }) => nft(member, ['-f', '-'], deleteTables([...names]))))
+    },
     set: async (links: readonly Link[], { kind }: Shaping): Promise<void> => {
       if (topology.scope) return
-      await clear(kind)
       const points = [...groupByNode(arrivalsOf(links, topology))]
       counting.set(
         kind,
         points.map(([member]) => member),
       )
+      for (const [member] of points)
+        tables.getOrInsert(member.name, { member, names: new Set() }).names.add(nameCountingTable(kind))
       await Promise.all(points.map(([member, own]) => nft(member, ['-f', '-'], renderCountingScript(kind, own))))
     },
     count: async (kind: Shaping['kind']): Promise<number | undefined> => {
