@@ -36,7 +36,7 @@ type Comparison = Experiment<RunResult, Disturbance | undefined>
 interface Traffic {
   readonly isViolation: boolean
   readonly hit: readonly string[]
-  readonly counts: ReadonlyMap<string, number>
+  readonly writes: readonly string[]
   readonly late: readonly string[]
 }
 
@@ -55,7 +55,7 @@ const readTraffic = (run: RunRecord, { recording, verdict }: RunResult): Traffic
   return {
     isViolation: verdict.outcome === 'violation',
     hit: events.flatMap((one) => (one.type === 'trap' && one.request ? name(one.request) : [])),
-    counts: tally(writes.map(name)),
+    writes: writes.map(name),
     late: writes.filter(({ at }) => at > (run.timeLimitS + endS) / 2).map(name),
   }
 }
@@ -79,12 +79,26 @@ export function* findDisturbance(violation: Violation, catalog: Pick<Catalog, 'f
   return whole && { ...whole, isCoarse: true }
 }
 
+/**
+ * The first packet names a request, and only sometimes has its body. So a name that the run without faults lacks counts
+ * as the usual one that begins alike, if there is exactly one. Long names end with a hash.
+ */
+export const toUsualName = (name: string, usual: readonly string[]): string => {
+  const stem = (one: string): string => `${one.replace(/ #[\da-f]+$/, '')} `
+  if (usual.includes(name) || !name.includes(' HTTP')) return name
+  const alike = usual.filter((one) => stem(one).startsWith(stem(name)) || stem(name).startsWith(stem(one)))
+  return alike.length === 1 ? alike[0]! : name
+}
+
 function* compareWithControl(run: RunRecord): Comparison {
-  const { isViolation, hit, counts } = yield* countWrites(run)
+  const { isViolation, hit, writes } = yield* countWrites(run)
   if (!isViolation) return undefined
   const { calls = [] } = run.schedule
   // The two runs differ in length, so requests that go on while the system settles say nothing.
-  const { counts: usual, late } = yield* countWrites(withoutFaults(run))
+  const { writes: usualWrites, late } = yield* countWrites(withoutFaults(run))
+  const usual = tally(usualWrites)
+  const names = [...usual.keys()]
+  const counts = tally(writes.map((name) => toUsualName(name, names)))
   const compared = [...usual].filter(([kind, times]) => times <= MAX_COUNT + 2 * calls.length && !late.includes(kind))
   const select = (sign: number): readonly string[] =>
     compared.flatMap(([kind, times]) => (Math.sign((counts.get(kind) ?? 0) - times) === sign ? kind : []))
