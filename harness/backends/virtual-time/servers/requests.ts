@@ -19,6 +19,7 @@ import type { EventFields } from '../protocol.ts'
 import { createLookups } from './lookups.ts'
 import { isReadRequest } from './reads.ts'
 import { nameRequest } from './request-names.ts'
+import { WholeNames } from './whole-names.ts'
 
 /** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
@@ -80,6 +81,7 @@ export class SupervisedRequests implements Requests {
     supervisor.send('record_requests', {})
     // Most requests repeat an earlier kind.
     const knownNames = new Map<string, string>()
+    const wholeNames = new WholeNames()
     const preparedReads: Set<string>[] = []
     // Outside hosts live with the clients, but a node may also send something on a connection that a client has opened.
     const leadsOutside: boolean[] = []
@@ -87,7 +89,8 @@ export class SupervisedRequests implements Requests {
       preparedReads[connection] ??= new Set()
       const isRead = isReadRequest(request.start, preparedReads[connection])
       leadsOutside[connection] ??= names[request.to] === CLIENTS && request.start[0] === TLS.handshake
-      const sent = describe(request, leadsOutside[connection])
+      const words = wholeNames.complete(`${request.from} ${request.to}`, request.start, request.words)
+      const sent = describe({ ...request, words }, leadsOutside[connection])
       const kind = `${sent.protocol} ${sent.words}`
       const name = knownNames.getOrInsertComputed(kind, () => nameRequest(request.start, sent.words, sent.protocol))
       record({ type: 'request', number, ...sent, name, isRead }, time)
