@@ -203,6 +203,10 @@ export const excuses = {
     says: 'a fault of level 1 missed its request or its sync',
     needs: 'nothing else wrong in its run, and at most one such case in ten',
   },
+  'unsearched-age': {
+    says: 'an age of the system got no faults',
+    needs: 'the test does not pass at that age without faults, even if its calls and its setup come only then',
+  },
   'outvoted-run': {
     says: 'a run had no verdict',
     needs: 'a verdict for most runs and for each case of the least search, and no sign that something is wrong',

@@ -33,8 +33,9 @@ const BEFORE_S = 1e-4
 export const createPlanClock =
   (mainNs: number, idle: Pick<TimedObservation<'idle'>, 'time' | 'atS'> | undefined) =>
   (ns: number): number => {
-    if (idle !== undefined && ns >= idle.time) return idle.atS + (ns - idle.time) / 1e9
-    return Math.min((ns - mainNs) / 1e9, idle === undefined ? Infinity : idle.atS - BEFORE_S)
+    if (idle === undefined || idle.time < mainNs) return (ns - mainNs) / 1e9
+    if (ns >= idle.time) return idle.atS + (ns - idle.time) / 1e9
+    return Math.min((ns - mainNs) / 1e9, idle.atS - BEFORE_S)
   }
 
 export const readPlanClock = (history: History) =>

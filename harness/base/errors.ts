@@ -48,7 +48,7 @@ export class EnvironmentError extends Error {
   /** @param kind the category of the failure, which selects the advice that reports give */
   constructor(
     message: string,
-    readonly kind: InfrastructureCode | 'unsupported' | 'abandoned' = 'infrastructure',
+    readonly kind: InfrastructureCode | 'unsupported' | 'abandoned' | 'undecided' = 'infrastructure',
   ) {
     super(message)
   }

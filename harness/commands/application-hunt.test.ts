@@ -8,7 +8,8 @@ import { describeHuntReport, type HuntReport } from './hunt.ts'
 const createReport = (summary: HuntReport['summary'], otherCalls: readonly string[] = []): HuntReport => {
   const coverage = new Coverage()
   const level = { level: 1, name: 'basic faults', isComplete: true, done: 7, waiting: 0, undecided: 0 }
-  const sweep = { units: [], levels: [level], scope: { calls: ['order'], otherCalls, bounds: [] } }
+  const age = { oldestS: 86_400, awakeS: 86_400, timers: 0, unreached: 0 }
+  const sweep = { units: [], levels: [level], scope: { calls: ['order'], otherCalls, bounds: [], age } }
   const least = { level: 1, hit: [], missing: [], isOpen: false, reasons: [], excuses: [] } as const
   coverage.search = { strategies: [], learned: [], least, sweep: sweep as unknown as SweepCoverage }
   const run = { seed: 1, workload: 'actions', nodes: 1, operations: 4, faults: {}, together: {} }
@@ -26,6 +27,7 @@ test('a passing hunt of an application says how far it got, what it left out, an
   expect(print(report).split('\n')).toEqual([
     'no violation; the search is complete up to level 1 (basic faults)',
     'tested     7 cases; 1 run in 3 s',
+    'age        the system became 24 h old',
     'not tested 1 assertion; see the page, or --verbose',
     'excused    2× a field of a visit was compared only by its type',
     'hunt       page.html',

@@ -8,6 +8,7 @@ import { formatList, pluralize, printableLine } from '../../results/report/text.
 import { type Coverage, describeLists, describeSnapshotProblems, describeUnknownRuns } from '../search/loop/coverage.ts'
 import type { HuntResult } from '../search/loop/hunt.ts'
 import { formatEffort, listLevels } from '../search/loop/levels.ts'
+import { describeAge } from '../search/sweep/age.ts'
 
 /** @example '48 cases; 25 runs in 47 s' */
 const describeWork = ({ runs, tookMs, earlierRuns, knownRuns, search, hasEnded }: Coverage): string => {
@@ -48,8 +49,10 @@ export const describeApplicationHunt = (
   advice: string | undefined,
 ): readonly string[] => {
   const isValid = summary.outcome === 'valid'
+  const age = coverage.search.sweep?.scope.age
   return [
     ...labelled('tested', [describeWork(coverage)]),
+    ...labelled('age', age ? [describeAge(age)] : []),
     ...labelled('not tested', isValid ? describeGaps(coverage) : []),
     // A hunt that passes counts its runs without a verdict as an excuse.
     ...labelled('unknown', isValid ? [] : describeUnknownRuns(coverage).map((line) => line.trim())),

@@ -62,7 +62,7 @@ export class RunRecorder {
     const events = needed.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
     const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
     return {
-      startS: this.start / 1e9,
+      startS: this.start / 1e9 - (this.idle && this.idle.time < this.start ? this.idle.forS : 0),
       ...this.describeIdleTime(),
       ...omitUndefined({ finalCallS: this.finalCallS }),
       endS: this.toSeconds(this.lastCall),
@@ -73,12 +73,12 @@ export class RunRecorder {
 
   private describeIdleTime(): Pick<Recording, 'idle'> {
     if (this.idle === undefined) return {}
-    const { kind: _, time: __, ...idle } = this.idle
+    const { kind: _, time: endNs, ...idle } = this.idle
     const events = this.events.flatMap(({ event, time }) => {
       const at = this.findIdleS(time)
       return at === undefined ? [] : { ...event, at }
     })
-    return { idle: { ...idle, events } }
+    return { idle: { ...idle, events, ...(endNs < this.start && { setupS: (this.start - endNs) / 1e9 }) } }
   }
 
   /** How long the system had idled at this time, s. Undefined if it did not idle then. */

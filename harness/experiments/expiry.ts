@@ -101,7 +101,8 @@ export function* observeExpiry(
     read: readResult,
   })
   if (older.troubled.every((name) => young.troubled.includes(name))) return []
-  const isOutage = !mayLogIn && idle.for < MIN_CERTIFICATE_LIFE_S && failsWithErrors(history)
+  const hasOldLogin = mayLogIn && !idle.beforeSetup
+  const isOutage = !hasOldLogin && idle.for < MIN_CERTIFICATE_LIFE_S && failsWithErrors(history)
   const failures = troubled.filter((name) => SELF_REPORTS.includes(name) || (name === LIVENESS && isOutage))
   const blamed = idled.suspension && failures.length > 0 ? yield* keepIndependent(run, failures) : failures
   if (blamed.length > 0) return blamed.includes(LIVENESS) ? [{ kind: 'young-control', working: young.working }] : []

@@ -109,6 +109,8 @@ export interface RecordedOperation extends PlannedCall {
 /** The idle time of a plan. The other times of its recording are those of the plan, whose clock has stopped. */
 export interface RecordedIdleTime extends IdleTime {
   readonly atS: number
+  /** If the setup has come after the idle time: how long it has delayed the main phase, s. */
+  readonly setupS?: number
   /** Their times count from the start of the idle time. */
   readonly events: readonly Timed<RecordedEvent>[]
 }

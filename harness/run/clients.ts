@@ -18,7 +18,7 @@ import { withReadsAfterCrashes } from './crash-reads.ts'
 import { type Gate, withIdleThreads } from './gate.ts'
 import { script, stream } from './generators/index.ts'
 import { staggerInBursts } from './generators/limits.ts'
-import { passIdleTime, withIdleAsCheckpoint } from './idle.ts'
+import { findMainIdleTime, passIdleTime, withIdleAsCheckpoint } from './idle.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
 import type { Injector } from './schedule/injector.ts'
 import type { Triggers } from './schedule/triggers.ts'
@@ -185,7 +185,7 @@ const runSection = ({ run, plan, clock, interpreter, signal }: ClientsContext, f
 const runInTurn = async (context: ClientsContext): Promise<void> => {
   const { run, plan, clock, interpreter, signal } = context
   let lastS = 0
-  let { idle } = run.schedule
+  let idle = findMainIdleTime(run.schedule)
   for (const { at, maxWait: _, thread, ...call } of run.schedule.calls!) {
     if (idle && at >= idle.at) {
       await passIdleTime(context)

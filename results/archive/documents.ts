@@ -114,6 +114,7 @@ const systemAge = z.object({
   timers: z.number().describe('the timers just before which calls have begun'),
   unreached: z.number().describe('the requests and syncs that came only while it idled, and got no fault'),
   expiredS: z.number().exactOptional().describe('the idle time after which the test failed without faults'),
+  unsearchedS: z.array(z.number()).exactOptional().describe('the idle times after which no fault could be tried'),
 })
 export type SystemAge = z.infer<typeof systemAge>
 

@@ -189,13 +189,15 @@ export const schedule = z.strictObject({
   checkpoints: z.array(z.number().positive()).exactOptional(),
   /**
    * For a plan with `calls`. At `at`, its clock stops, the clients disconnect, and the system idles for `for`; s. On
-   * virtual time, a system that polls is suspended for a part of that, unless it `staysAwake`.
+   * virtual time, a system that polls is suspended for a part of that, unless it `staysAwake`. With `beforeSetup`,
+   * `at` is 0, and the test's setup waits for the end of the idle time, so that its login is fresh.
    */
   idle: z
     .strictObject({
       at: z.number().nonnegative(),
       for: z.number().positive().max(MAX_IDLE_S),
       staysAwake: z.literal(true).exactOptional(),
+      beforeSetup: z.literal(true).exactOptional(),
     })
     .exactOptional(),
   /** For a plan with `calls`: its clock stops during each of them, so that none overlaps another. */
@@ -275,6 +277,15 @@ export const executedSchedule = z.object({
   executed: z.array(executedEpisode),
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
+
+export const toExecutedSchedule = (
+  run: Pick<ExecutedSchedule, 'system' | 'seed' | 'timeLimitS'> & { readonly id: string; readonly schedule: Schedule },
+  executed: Readonly<ExecutedSchedule['executed']>,
+): ExecutedSchedule => {
+  const { id, system, seed, timeLimitS } = run
+  const { load } = run.schedule
+  return { version: 1, run: id, system, seed, timeLimitS, ...(load && { load }), executed: [...executed] }
+}
 
 /**
  * An aimed episode keeps its planned times, but the one before it may have ended late. Episodes of one fault cannot

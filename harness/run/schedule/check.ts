@@ -149,6 +149,8 @@ const checkTrigger = (
 const checkCheckpoints = (source: string, { checkpoints = [], calls, idle }: Schedule): void => {
   if (idle && calls === undefined)
     throw new UsageError(`${source}: idle: found no "calls", expected a plan that lists them`)
+  if (idle?.beforeSetup && idle.at > 0)
+    throw new UsageError(`${source}: idle.at: found ${idle.at}, expected 0 with "beforeSetup"`)
   if (idle && checkpoints.length > 0) throw new UsageError(`${source}: found "idle" and "checkpoints", expected one`)
   if (checkpoints.length > 0 && calls === undefined)
     throw new UsageError(`${source}: checkpoints: found no "calls", expected a plan that lists them`)

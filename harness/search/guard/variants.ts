@@ -141,7 +141,8 @@ export const listCallSets = (calls: readonly RecordedOperation[], idle?: Schedul
     const mayRace = (other: RecordedOperation) =>
       other.thread !== call.thread && !order.slice(nth).some((one) => isOrigin(one, other)) && !setUp.includes(call)
     const rivals = after.filter(mayRace).map((rival) => ({ call: rival, isRelated: true }))
-    const aged = idle && nth >= young && { idle: { nth: young, for: idle.for } }
+    const late = idle?.beforeSetup && { beforeSetup: idle.beforeSetup }
+    const aged = idle && nth >= young && { idle: { nth: young, for: idle.for, ...late } }
     return { readyS: 0, before: order.slice(0, nth), call, rivals, after, rank: 0, ...aged }
   }
   return calls.flatMap((call, nth) => {

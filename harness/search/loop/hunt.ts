@@ -8,6 +8,7 @@ import type { HuntLevel } from '../hunt/least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
 import type { EarlierRun } from '../memory/run-log.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
+import { excuseAges } from '../sweep/age.ts'
 import type { Coverage } from './coverage.ts'
 import { describeOpenLevel } from './levels.ts'
 import { type RunChooser, Search, type SearchOptions } from './search.ts'
@@ -87,7 +88,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
 }
 
 const listExcuses = (coverage: Coverage, { tally }: Search): readonly UsedExcuse[] => {
-  const { least, sweep: { levels = [] } = {} } = coverage.search
+  const { least, sweep: { levels = [], scope } = {} } = coverage.search
   const isCutOff = !coverage.hasEnded && (least!.level === 0 || !levels.at(-1)?.isComplete)
   const used: UsedExcuse[] = [
     { name: 'reused-result', count: coverage.earlierRuns },
@@ -97,6 +98,7 @@ const listExcuses = (coverage: Coverage, { tally }: Search): readonly UsedExcuse
       ...omitUndefined({ detail: tally.examples.unknown?.message }),
     },
     { name: 'cut-off-search', count: Number(isCutOff), ...omitUndefined({ detail: describeOpenLevel(levels)[0] }) },
+    excuseAges(scope?.age),
     ...least!.excuses,
   ]
   return used.filter(({ count }) => count > 0)

@@ -171,5 +171,5 @@ export const describeLevels = (levels: readonly LevelCoverage[], scope: SweepSco
       ]
     : []),
   `  bounds: ${scope.bounds.join('; ')}`,
-  ...(scope.age ? [`  ${describeAge(scope.age)}`] : []),
+  ...(scope.age ? [`  age: ${describeAge(scope.age)}`] : []),
 ]

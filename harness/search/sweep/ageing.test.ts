@@ -1,5 +1,6 @@
 /** The systematic search on a made-up worker, whose requests depend on how long it has idled. */
 import { expect, test } from 'vitest'
+import { testExcuse } from '../../../checkers/testing/excuses.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import { loadCatalog } from '../../base/catalog.ts'
@@ -10,7 +11,8 @@ import type { Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
 import { measureSweep } from '../loop/levels.ts'
-import { describeAge } from './age.ts'
+import { withPlans } from '../testing/worker.ts'
+import { describeAge, excuseAges } from './age.ts'
 import { Sweep } from './sweep.ts'
 
 const catalog = await loadCatalog()
@@ -39,6 +41,7 @@ interface Worker {
   /** Whether it is suspended from the 100th second until the last 20. */
   readonly polls?: boolean
   readonly systemCalls?: number
+  readonly mayLogIn?: true
   hasExpired?(run: RunRecord): boolean
 }
 
@@ -70,7 +73,7 @@ const record = ({ schedule }: RunRecord, worker: Worker): Recording => {
 }
 
 const search = (worker: Worker) => {
-  const knowledge = new Knowledge(hunt, catalog)
+  const knowledge = new Knowledge(hunt, withPlans(catalog, { mayLogIn: worker.mayLogIn === true }))
   const sweep = new Sweep(knowledge)
   const samples = new ConfigurationSampler(
     knowledge,
@@ -101,6 +104,7 @@ const search = (worker: Worker) => {
     runsBeforeHour,
     faulted,
     hits: [...new Set(faulted.map(({ episodes, idle }) => `${Object(episodes[0]!.plan).request} ${idle!.for}`))],
+    excuse: excuseAges(sweep.age.summarize()),
     line: describeAge(measureSweep(sweep)!.scope.age!),
   }
 }
@@ -110,7 +114,7 @@ test('a system that shows nothing new idles three times, and gets no faults then
   expect(aged.map(({ idle, episodes }) => [idle!.for, episodes.length])).toEqual(
     [59.6, 3599.6, 86_399.6].map((s) => [s, 0]),
   )
-  expect(line).toBe('age: the system became 24 h old')
+  expect(line).toBe('the system became 24 h old')
 })
 
 test('if idling is costly, the likeliest faults of the young system come before the greater ages', () => {
@@ -142,19 +146,35 @@ test('a timer that a suspension has made late is looked for at the usual periods
   const { hits, line } = search({ cleanupS: 777, polls: true })
   expect(hits).toEqual([])
   expect(line).toBe(
-    'age: the system became 24 h old, but only 1.7 min without a suspension of all nodes; ' +
+    'the system became 24 h old, but only 1.7 min without a suspension of all nodes; ' +
       'no faults at 1 request or sync that only idling has shown',
   )
 })
 
 test('if early state expires, the system idles before its first call, and the summary says so', () => {
   const hasExpired = ({ schedule: { idle } }: RunRecord) => idle !== undefined && idle.at > 0.1 && idle.for > 1800
-  const { hits, faulted, line } = search({ tokenS: 1800, hasExpired })
+  const { hits, faulted, line, excuse } = search({ tokenS: 1800, hasExpired })
+  expect(excuse.count).toBe(0)
   expect(hits).toEqual(['RENEW 3599.6'])
   expect(faulted.every(({ idle, calls }) => calls![0]!.at > idle!.at)).toBe(true)
   expect(line).toContain('after 1 h, the test fails by itself')
 })
 
-test('an age at which the login has expired gets no faults', () => {
-  expect(search({ tokenS: 1800, hasExpired: ({ schedule }) => (schedule.idle?.for ?? 0) > 1800 }).faulted).toEqual([])
+const hasOldLogin = ({ schedule: { idle } }: RunRecord) => idle !== undefined && idle.for > 1800 && !idle.beforeSetup
+
+test('if the login expires, the setup waits for the end of the idle time, and that age gets its faults', () => {
+  const { hits, faulted, excuse } = search({ tokenS: 1800, mayLogIn: true, hasExpired: hasOldLogin })
+  expect([hits, excuse.count]).toEqual([['RENEW 3599.6'], 0])
+  for (const { idle } of faulted) expect(idle).toEqual({ at: 0, for: 3599.6, beforeSetup: true })
+})
+
+testExcuse('unsearched-age', 'a renewal that breaks under a fault, at an age at which the login has expired', () => {
+  const { hits } = search({ tokenS: 1800, mayLogIn: true, hasExpired: hasOldLogin })
+  return hits.some((hit) => hit.startsWith('RENEW')) ? 'violation' : 'valid'
+})
+
+test('each age at which the test always fails gets no faults, and is counted', () => {
+  const { faulted, excuse } = search({ tokenS: 1800, hasExpired: ({ schedule }) => (schedule.idle?.for ?? 0) > 1800 })
+  expect(faulted).toEqual([])
+  expect(excuse).toEqual({ name: 'unsearched-age', count: 2, detail: 'after 1 h and 24 h of idling' })
 })

@@ -8,7 +8,8 @@
  *    begins just before it.
  *
  * If the test fails by itself at some age, something was meant to expire (`experiments/expiry.ts`). From then on, the
- * system gets no call before it idles, so that only the test's setup can expire.
+ * system gets no call before it idles, so that only the test's setup can expire. If that expires too, as a login does,
+ * the setup waits for the end of the idle time. An age that gets no faults even then is counted as an excuse.
  */
 import { formatAge } from '../../../checkers/run/expiry.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
@@ -58,6 +59,8 @@ export interface AgeingOptions {
   readonly sets: readonly CallSet[]
   /** Whether the calls are the steps of a visit. The system then idles before the first one. */
   readonly isVisit: boolean
+  /** Whether the test has a setup, whose result may expire. */
+  readonly mayLogIn: boolean
   /** How long to record after the last call, s. */
   readonly watchS: number
   /** The places that earlier runs have had. */
@@ -68,15 +71,25 @@ export interface AgeingOptions {
   addProbe(probe: AgedProbe): void
 }
 
+/** What the system gets before it idles: the setup and some calls, only the setup, or nothing. */
+type Youth = 'calls' | 'setup' | 'nothing'
+
 /** One way to get old. */
 interface Age {
   readonly forS: number
-  /** Whether the system gets no call before it idles. */
-  readonly isUnused: boolean
+  readonly youth: Youth
 }
+
+const toIdleTime = ({ forS, youth }: Age) => ({
+  for: roundToTenthMs(forS),
+  ...(youth === 'nothing' && ({ beforeSetup: true } as const)),
+})
 
 const hasExpired = ({ verdict }: RunResult): boolean =>
   verdict.excuses?.some(({ name }) => name === 'expired' || name === 'suspended') === true
+
+/** A late setup may fail, and the run then makes no call. */
+const isUnusable = (result: RunResult): boolean => hasExpired(result) || result.recording!.calls.length === 0
 
 export class Ageing {
   /** The kinds of timers and the places that have had their turn. */
@@ -89,21 +102,26 @@ export class Ageing {
 
   begin(): void {
     this.options.log.isTaken = true
-    this.addAge(0, false)
+    this.addAge(0, 'calls')
   }
 
   /** Each age waits for the one before it, so that a place is searched at the youngest age that has it. */
-  private addAge(nth: number, isUnused: boolean): void {
+  private addAge(nth: number, youth: Youth): void {
     const step = AGES[nth]
     if (step === undefined) return
-    const age = { forS: step.forS - LEAD_S, isUnused }
+    const age = { forS: step.forS - LEAD_S, youth }
     this.addRun(age, RANK.age, (result) => {
-      const isExpired = hasExpired(result)
-      if (isExpired && !isUnused && !this.options.isVisit) return this.addAge(nth, true)
-      this.addAge(nth + 1, isUnused)
-      if (isExpired || !this.hasOverdueWork(result.recording!.idle!)) return
-      for (const periodS of step.periodsS) this.addRun({ forS: periodS - LEAD_S, isUnused }, RANK.request)
+      const shorter = hasExpired(result) && this.shorten(youth)
+      if (shorter) return this.addAge(nth, shorter)
+      this.addAge(nth + 1, youth)
+      if (isUnusable(result) || !this.hasOverdueWork(result.recording!.idle!)) return
+      for (const periodS of step.periodsS) this.addRun({ forS: periodS - LEAD_S, youth }, RANK.request)
     })
+  }
+
+  private shorten(youth: Youth): Youth | undefined {
+    if (youth === 'calls' && !this.options.isVisit) return 'setup'
+    return youth !== 'nothing' && this.options.mayLogIn ? 'nothing' : undefined
   }
 
   private addRun(age: Age, rank: number, onResult?: (result: RunResult) => void): void {
@@ -117,7 +135,8 @@ export class Ageing {
       this.penalty = Math.min(PENALTY.max, (result.cost?.systemCalls ?? 0) / PENALTY.systemCalls)
       if (hasExpired(result)) log.expiredS = Math.min(log.expiredS ?? Infinity, age.forS)
       onResult?.(result)
-      const isSound = !hasExpired(result) && result.verdict.outcome !== 'violation'
+      const isSound = !isUnusable(result) && result.verdict.outcome !== 'violation'
+      log.unsearchedS[isSound ? 'delete' : 'add'](age.forS)
       const points = isSound ? this.listNewPoints(recording, script.idle!.at) : []
       for (const { place } of points) log.unreached.delete(place)
       const found = {
@@ -133,22 +152,23 @@ export class Ageing {
   }
 
   /** The whole sample, with the idle time in its middle or before it. */
-  private splitSample({ forS, isUnused }: Age): Script {
+  private splitSample(age: Age): Script {
+    const isUnused = age.youth !== 'calls'
     const calls = this.options.calls.map((call) => toPlannedCall(call, call.at))
     const at = isUnused ? 0 : Math.max(0, roundToTenthMs(calls[calls.length >> 1]!.at - 0.001))
     const script = { calls, after: [], episodes: [], fromS: at, isBusy: true } as const
-    return { ...script, idle: { at, for: roundToTenthMs(forS) }, ...(isUnused && { isCold: true }) }
+    return { ...script, idle: { at, ...toIdleTime(age) }, ...(isUnused && { isCold: true }) }
   }
 
   /** A read also comes before the idle time, so that it fills the caches. */
-  private withIdleTime(set: CallSet, { forS, isUnused }: Age): CallSet {
-    const isFirst = isUnused || this.options.isVisit
+  private withIdleTime(set: CallSet, age: Age): CallSet {
+    const isFirst = age.youth !== 'calls' || this.options.isVisit
     const before = !isFirst && this.options.isRead(set.call) ? [...set.before, set.call] : set.before
-    return { ...set, before, idle: { nth: isFirst ? 0 : before.length, for: roundToTenthMs(forS) } }
+    return { ...set, before, idle: { nth: isFirst ? 0 : before.length, ...toIdleTime(age) } }
   }
 
-  private toScript(set: CallSet, { isUnused }: Age): Script {
-    return { ...toScript(set), ...(isUnused && { isCold: true }) }
+  private toScript(set: CallSet, { youth }: Age): Script {
+    return { ...toScript(set), ...(youth !== 'calls' && { isCold: true }) }
   }
 
   private listNewPoints(recording: Recording, fromS: number): readonly FaultPoint[] {
@@ -187,13 +207,14 @@ export class Ageing {
   }
 
   private addAims(age: Age, idle: RecordedIdleTime): void {
+    const leadS = LEAD_S + (idle.setupS ?? 0)
     for (const { place, afterS, isOverdue } of this.listIdleWork(idle).toSorted((a, b) => a.afterS - b.afterS)) {
       this.options.log.unreached.add(place)
-      if (!isOverdue) this.aim('request', place, { ...age, forS: afterS - LEAD_S })
+      if (!isOverdue) this.aim('request', place, { ...age, forS: afterS - leadS })
     }
     for (const { kind, afterS } of idle.timers.toSorted((a, b) => b.waitS - a.waitS))
       if (afterS <= YOUNG_S) this.seen.add(kind)
-      else this.aim('timer', kind, { ...age, forS: afterS - LEAD_S })
+      else this.aim('timer', kind, { ...age, forS: afterS - leadS })
   }
 
   private aim(cause: keyof typeof MAX_AIMS, name: string, age: Age): void {
@@ -202,7 +223,7 @@ export class Ageing {
     seen.add(name)
     // A day of a system has many timers. So the limit holds for each of the ages.
     const rivals = aims.filter((one) => one.cause === cause && findSpan(one.forS) === findSpan(age.forS))
-    if (isAimedAt || rivals.length >= MAX_AIMS[cause]) return
+    if (isAimedAt || age.forS < LEAD_S || rivals.length >= MAX_AIMS[cause]) return
     aims.push({ cause, forS: age.forS })
     this.addRun(age, RANK[cause], () => this.options.log.noteTimer())
   }

@@ -28,13 +28,27 @@ export default defineTest({
   },
 })`
 
-const createProject = (lapseS: number) => {
+/** A login lasts for half an hour, and is possible only in the first two hours. */
+const SHOP = `use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 80, Listen => 99, ReuseAddr => 1);
+while ($c = $s->accept) { next unless (undef, $path) = split " ", <$c>; 1 while <$c> =~ /\\S/;
+  $isOk = $path eq "/login" ? time - $^T < 7200 : time - substr($path, 1) < 1800;
+  print $c "HTTP/1.1 ", $isOk ? 200 : 401, " X\\r\\n\\r\\n", time; close $c }`
+
+const SHOP_TEST = `import { defineTest } from 'schism/test'
+export default defineTest({
+  compose: 'compose.yaml',
+  settle: 1,
+  setup: (app) => app.post('/login'),
+  actions: { buy: async (app) => void (await app.post('/' + app.setup)) },
+})`
+
+const createProject = (lapseS: number, server = SERVER, code = TEST) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-ageing-'))
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
-  const command = ['perl', '-e', SERVER.replaceAll('$', '$$$$')]
+  const command = ['perl', '-e', server.replaceAll('$', '$$$$')]
   const api = { image: 'schism/base:bookworm', command, ports: ['80'], environment: { LAPSE: lapseS } }
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { api } }))
-  writeFileSync(join(cwd, 'test.mjs'), TEST)
+  writeFileSync(join(cwd, 'test.mjs'), code)
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(root, join(cwd, 'node_modules/schism'))
   const run = async (line: string, exitCode: number): Promise<string> => {
@@ -57,4 +71,14 @@ test('an item that expires for good is excused', async () => {
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle: { at: 0.5, for: 3600 } }))
   const output = await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', 0)
   expect(output).toContain('as if something was meant to expire')
+})
+
+test.each([
+  ['gives the old system a fresh login', 3600, 0, /^(?!.*meant to expire).*idled for 1 h/],
+  ['that fails leaves the run without a verdict', 86_400, 2, /after 24 h of idling, setting up .* failed/],
+])('a setup after the idle time %s', async (_, forS, exitCode, says) => {
+  const { cwd, run } = createProject(0, SHOP, SHOP_TEST)
+  const [calls, idle] = [[{ at: 0.1, thread: 0, f: 'buy', value: 1 }], { at: 0, for: forS, beforeSetup: true }]
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle }))
+  expect(await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', exitCode)).toMatch(says)
 })

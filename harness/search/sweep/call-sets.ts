@@ -22,7 +22,7 @@ export interface CallSet {
   /** A retry, if the sample has one of this call, and reads. */
   readonly after: readonly Call[]
   /** The system idles for this long, s, just before the call with this position in `before` and `call`. */
-  readonly idle?: { readonly nth: number; readonly for: number }
+  readonly idle?: { readonly nth: number; readonly for: number; readonly beforeSetup?: true }
   /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
   readonly rank: number
 }

@@ -97,6 +97,7 @@ export class Explorer {
   private readonly rank: number
   /** The policy of the sample. One replica alone may be a storage engine, which the hunt's subject is not. */
   private readonly policy: Policy
+  private readonly mayLogIn: boolean
   private readonly calls: Recording['calls']
   private readonly reserve: Recording['calls']
   /** Undefined unless the workload can make its calls again, with fresh inputs. */
@@ -110,6 +111,7 @@ export class Explorer {
     const workload = knowledge.catalog.workloads.get(sample.workload)!
     const plan = planWorkload(sample, workload)
     this.policy = choosePolicy(sample, knowledge.catalog, plan)
+    this.mayLogIn = plan.mayLogIn === true
     const { listCallSets, triesCrashStates, reserveS = 0 } = this.policy
     const isRead = (f: string): boolean => workload.safe.includes(f)
     if (plan.choices && !listCallSets) this.packer = new Packer(agenda, this.plan.bind(this), isRead)
@@ -154,6 +156,7 @@ export class Explorer {
       log: this.options.age,
       watchS: WATCH_S.usual,
       isVisit: this.policy.listCallSets !== undefined,
+      mayLogIn: this.mayLogIn,
       isRead: (call) => this.sample.isRead(call),
       listPoints: (recording, fromS) => this.listPoints(recording, { fromS }, Infinity),
       addProbe: (probe) => this.addProbe(probe),

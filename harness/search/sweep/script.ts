@@ -60,7 +60,9 @@ export const toScript = ({ readyS, before, call, after, idle }: CallSet): Script
   })
   const findStart = (nth: number): number => roundToTenthMs(calls.at(nth)!.at - GAP_S / 5)
   const script = { calls, after, episodes: [], fromS: findStart(-1) }
-  return idle ? { ...script, idle: { at: findStart(idle.nth), for: idle.for } } : script
+  if (idle === undefined) return script
+  const { nth, ...rest } = idle
+  return { ...script, idle: { at: rest.beforeSetup ? 0 : findStart(nth), ...rest } }
 }
 
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>

@@ -2,15 +2,28 @@
 
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
+import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
 import type { Recording } from '../../plugin/recording.ts'
+import type { Plan } from '../../plugin/workload.ts'
 import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import type { CheckOptions } from '../guard/check.ts'
 import type { Hunt } from '../hunt/draw.ts'
 
 export const target = await loadSystem({ system: 'dbos' })
+
+/** The catalog, with these fields in the plan of each workload. */
+export const withPlans = (catalog: Catalog, fields: Partial<Plan>): Catalog => ({
+  ...catalog,
+  workloads: new Map(
+    [...catalog.workloads].map(([name, workload]) => [
+      name,
+      { ...workload, plan: (context) => ({ ...workload.plan(context), ...fields }) },
+    ]),
+  ),
+})
 
 export const hunt: Hunt = {
   system: 'dbos',
