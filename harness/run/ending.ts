@@ -69,6 +69,9 @@ const SHORT_PROBE_MS = 1000
  */
 const HALF_OPEN_MS = { extra: 360_000, keepalive: 300_000 }
 
+/** No socket waits this long for its keepalive: Linux allows 32,767 s. */
+const MAX_KEEPALIVE_MS = 86_400_000
+
 /**
  * If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict.
  */
@@ -131,12 +134,13 @@ export class FinalPhase {
 
   /**
    * After a power failure, a correct peer may wait for a long timeout. Linux sends its first keepalive after two hours,
-   * and no run can wait for that.
+   * and no run can wait for that. A test with a deadline has promised not to need it.
    */
   private async allowForHalfOpenConnections(): Promise<void> {
-    const { run, cluster, recorder } = this.context
+    const { run, plan, cluster, recorder } = this.context
     const canWait = allowsExtraWait(run)
-    const found = (await cluster.skipKeepalives?.(canWait ? HALF_OPEN_MS.keepalive : 0)) ?? []
+    const beyondMs = plan.hasDeadline ? MAX_KEEPALIVE_MS : canWait ? HALF_OPEN_MS.keepalive : 0
+    const found = (await cluster.skipKeepalives?.(beyondMs)) ?? []
     const parts = found.flatMap(({ node, skippedMs }) =>
       skippedMs === undefined ? [] : `${node} would have waited ${Math.round(skippedMs / 1000)} s`,
     )

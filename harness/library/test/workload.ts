@@ -108,6 +108,7 @@ export const planTest = (test: TestWithActions, random: Random, waits: Waits, se
   const plan: Plan = {
     generator: generateCalls(sources, random, log),
     mayLogIn: test.setup !== undefined,
+    hasDeadline: waits.deadlineMs !== undefined,
     observe: (event) => log.end(event),
     slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),
     guard: (client) => log.unwrap(client),

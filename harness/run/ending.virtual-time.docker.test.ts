@@ -1,0 +1,48 @@
+/** A follower notices the power failure of its feed only by the default keepalive, which comes after two hours. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, onTestFinished, test } from 'vitest'
+
+const root = join(import.meta.dirname, '../..')
+
+const FEED = `use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 80, Listen => 99, ReuseAddr => 1);
+while ($c = $s->accept) { if (<$c> =~ /^follow/) { $follower = $c; next } 1 while <$c> =~ /\\S/;
+  print $c "HTTP/1.1 200 OK\\r\\n\\r\\n", $follower ? 1 : 0; close $c }`
+
+const FOLLOWER = `use IO::Socket::INET;
+while (sleep 1) { $c = IO::Socket::INET->new("feed:80") or next; $c->sockopt(SO_KEEPALIVE, 1); print $c "follow\\n"; <$c> }`
+
+const toService = (script: string) => ({
+  image: 'schism/base:bookworm',
+  command: ['perl', '-e', script.replaceAll('$', '$$$$')],
+})
+
+test.each([
+  ['without a deadline, the wait for a keepalive is skipped', '', 0, 'follower would have waited 71'],
+  ['a deadline is not met by a skipped keepalive', "deadline: '20s',", 1, 'VIOLATION'],
+])('%s', async (_, field, exitCode, text) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'schism-keepalive-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
+  const feed = { ...toService(FEED), ports: ['80'], volumes: ['data:/data'] }
+  const compose = { services: { feed, follower: toService(FOLLOWER) }, volumes: { data: {} } }
+  const episodes = [{ at: 2, for: 1, fault: 'lose-unsynced', plan: { targets: ['feed'] } }]
+  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(compose))
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
+  writeFileSync(
+    join(cwd, 'test.mjs'),
+    `import { defineTest, eventually } from 'schism/test'
+    export default defineTest({
+      compose: 'compose.yaml', services: ['feed', 'follower'], clientServices: ['feed'], settle: 3, ${field}
+      actions: { look: (app) => app.get('/') },
+      invariants: { 'the feed is followed': eventually((app) => app.get('/'), (count) => Number(count) === 1) },
+    })`,
+  )
+  mkdirSync(join(cwd, 'node_modules'))
+  symlinkSync(root, join(cwd, 'node_modules/schism'))
+  const words = 'test test.mjs --backend virtual-time --plan plan.json --time-limit 4 --rate 5 --seed 1'.split(' ')
+  const ended = await execa('node', [join(root, 'bin/schism.mjs'), ...words], { cwd, all: true, reject: false })
+  expect(ended.exitCode, ended.all).toBe(exitCode)
+  expect(ended.all.replaceAll(/\s+/g, ' ')).toContain(text)
+})
