@@ -23,6 +23,8 @@ interface Settings {
   readonly mayLogIn?: boolean
   readonly isRefused?: boolean
   readonly reasons?: readonly Reason[]
+  /** Whether another invariant is about carts, which expire after half an hour. */
+  readonly hasCarts?: boolean
 }
 
 /** Returns the verdict of a run with a fault that has troubled one checker. */
@@ -40,8 +42,11 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
     { kind: 'action-probe', actions },
   ]
   const toHistory = (all: readonly Observation[]) => buildRunHistory(...all.map((one) => observationEvents(forS, one)))
-  const toResult = (isBroken: boolean): Executed => ({
-    verdict: makeVerdictRecord('', { [checker]: isBroken ? BROKEN : { valid: true } }),
+  const toResult = (isBroken: boolean, idleS = forS): Executed => ({
+    verdict: makeVerdictRecord('', {
+      [checker]: isBroken ? BROKEN : { valid: true },
+      carts: settings.hasCarts && idleS > 1800 ? BROKEN : { valid: true },
+    }),
     history: toHistory(seen),
     reasons,
   })
@@ -49,7 +54,10 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
   const run = { backend: 'virtual-time', schedule } as unknown as RunRecord
   const evidence = await new Experiments<Executed>().conduct(
     observeExpiry(run, toResult(true), mayLogIn),
-    async ({ schedule }) => toResult(fails({ ...schedule, idleS: schedule.idle?.for ?? 0 })),
+    async ({ schedule }) => {
+      const idleS = schedule.idle?.for ?? 0
+      return toResult(fails({ ...schedule, idleS }), idleS)
+    },
   )
   const verdict = excuseExpiry(checker, BROKEN, toHistory([...seen, ...evidence]))
   return verdict.excuses?.[0]?.name ?? verdict.valid
@@ -66,6 +74,9 @@ testExcuse('expired', 'a cache that is wrong only just after an entry has expire
 )
 testExcuse('expired', 'a renewal that a fault breaks', () => judge(({ episodes }) => episodes.length > 0))
 testExcuse('expired', 'a renewal that races with another', () => judge(({ idleS, inTurn }) => idleS > 1800 && !inTurn))
+testExcuse('expired', 'such a race beside carts that expire', () =>
+  judge(({ idleS, inTurn }) => idleS > 1800 && !inTurn, { hasCarts: true }),
+)
 testExcuse('expired', 'a system that is wrong at any age', () => judge(() => true))
 testExcuse('expired', 'a crash with age', () => judge(afterHalfAnHour, { checker: 'run-processes' }))
 

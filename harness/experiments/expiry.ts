@@ -36,6 +36,7 @@ const listTroubled = ({ anomalies, reasons }: VerdictRecord): readonly string[] 
 
 const readResult = ({ verdict, history, reasons }: Executed) => ({
   troubled: listTroubled(verdict),
+  passed: Object.keys(verdict.checkers).filter((name) => verdict.checkers[name]!.valid === true),
   working: listWorkingActions(history) ?? [],
   hasEnded: !reasons.some((one) => isLimitOfBackend(one) || outcomeOfReason(one) !== 'unknown'),
 })
@@ -106,6 +107,9 @@ export function* observeExpiry(
   const failures = troubled.filter((name) => SELF_REPORTS.includes(name) || (name === LIVENESS && isOutage))
   const blamed = idled.suspension && failures.length > 0 ? yield* keepIndependent(run, failures) : failures
   if (blamed.length > 0) return blamed.includes(LIVENESS) ? [{ kind: 'young-control', working: young.working }] : []
-  const checkers = open.filter((name) => !young.troubled.includes(name))
+  // Carts that expire do not excuse the violation of another invariant, which time alone leaves intact.
+  const isUnrelated = (name: string): boolean =>
+    verdict.checkers[name]!.valid === false && older.passed.includes(name) && !failures.includes(name)
+  const checkers = open.filter((name) => !young.troubled.includes(name) && !isUnrelated(name))
   return [{ kind: 'expiry', cause: failures.length > 0 ? 'suspension' : 'time', checkers }]
 }
