@@ -162,7 +162,7 @@ export const toPlannedCall = ({ thread, f, key, value, choices }: PlannedCall, a
 })
 
 /** Thirty days. Times in ns are exact for a hundred. */
-const MAX_IDLE_S = 30 * 86_400
+export const MAX_IDLE_S = 30 * 86_400
 
 /** A fault schedule, as `--plan FILE` reads it and `run.json` keeps it. */
 export const schedule = z.strictObject({

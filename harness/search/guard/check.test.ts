@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import { testExcuse } from '../../../checkers/testing/excuses.ts'
+import type { RunRecord } from '../../../results/contracts/run.ts'
 import { planRun } from '../../run/plan.ts'
 import { drawRun } from '../hunt/draw.ts'
 import { applyExcuse } from '../loop/search.ts'
 import { findViolation } from '../minimize/violation.ts'
 import { CALL, type Code, describeFaults, hunt, openWorker, target } from '../testing/worker.ts'
-import { checkFinding, type PlannedFinding } from './check.ts'
+import { type CheckOptions, checkFinding, type PlannedFinding } from './check.ts'
 import { executeExactPlan, KnownFindings } from './known.ts'
 
 const findAt = (request: string, more = {}): PlannedFinding => {
@@ -46,6 +47,26 @@ test.each<[string, Partial<Code>, string]>([
 
 test('single faults prove nothing about a finding that needs many', async () => {
   expect(await check({}, findAt('CHARGE', { times: 12 }))).toBe('gone')
+})
+
+test.each([
+  [7200, 'moved'],
+  [86_400, 'moved'],
+  [Infinity, 'fixed'],
+])('a finding after an hour of idling, whose token now lasts for %s s, is %s', async (lifeS, state) => {
+  const young = findAt('CHARGE')
+  const schedule = { ...young.run.schedule, idle: { at: 0.01, for: 3600 } }
+  const finding = { ...young, run: { ...young.run, schedule } }
+  const [valid, expired] = [{}, { repeats: { 'request:lose-answer CHARGE': 'CHARGE' } }].map((code) =>
+    openWorker({ requests, ...code }),
+  )
+  const run: CheckOptions['executor']['run'] = async (job, signal) => {
+    const { at = 0, for: forS = 0 } = (job.spec as RunRecord).schedule.idle ?? {}
+    const result = await (forS > lifeS ? expired! : valid!).executor.run(job, signal)
+    return { ...result, recording: { ...result.recording!, idle: { atS: at, forS, timers: [], events: [] } } }
+  }
+  const worker = { ...valid!, executor: { ...valid!.executor, run } }
+  expect((await checkFinding(finding, await executeExactPlan(finding, worker), worker)).state).toBe(state)
 })
 
 test('a search that runs out of time has no result', async () => {

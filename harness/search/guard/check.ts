@@ -36,7 +36,7 @@ import { Sweep } from '../sweep/sweep.ts'
 import { type BrokenRule, isSameRule } from './causes.ts'
 import { chooseVariants, countVariantsNeeded, toChosenRun, weighEvidence } from './evidence.ts'
 import { aimAnew, dependsOnTimeOfDay, listRelatives, mayMissRequest } from './relatives.ts'
-import { countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
+import { age, countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
 
 /** A finding, planned for the present code. */
 export interface PlannedFinding {
@@ -184,7 +184,7 @@ class FindingSearch {
     if (isProvable && needsVariants) await this.executeAll(listOverlaps(plan))
     if (whyNoSearch(finding) === undefined) await this.searchCalls()
     const longer = isProvable && plan.faults.length > 0 ? STRETCHES.map((factor) => stretch(plan, factor)) : []
-    await this.executeAll(longer.filter((run) => hasValidSchedule(run, catalog)))
+    await this.executeAll([...longer, ...age(plan)].filter((run) => hasValidSchedule(run, catalog)))
     if (!needsVariants && this.doubt !== undefined) await this.tryVariants()
     if (this.doubt !== undefined) await this.huntBriefly()
     return this.found ? this.reportViolation(this.found) : this.reportAbsence()

@@ -2,7 +2,7 @@
 
 import { type RunRecord, runSpec } from '../../../results/contracts/run.ts'
 import { MAX_SEED } from '../../../results/contracts/run-parameters.ts'
-import type { PlannedEpisode, Schedule } from '../../../results/contracts/schedule.ts'
+import { MAX_IDLE_S, type PlannedEpisode, type Schedule } from '../../../results/contracts/schedule.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
@@ -24,6 +24,15 @@ const MORE_LOAD_S = 6
 const POSTPONE_S = 0.618_034
 /** How long after its rival a racing call begins, s. */
 const OVERLAPS_S = [0, 0.0003, 0.001, 0.003, 0.01, -0.0003, -0.001]
+const DAY_S = 86_400
+
+/** The same plan in an older system, because a token that lasts longer only puts its bug off. */
+export const age = (run: RunRecord): readonly RunRecord[] => {
+  const { idle } = run.schedule
+  if (idle === undefined || !backends[run.backend].isDeterministic) return []
+  const agesS = [3 * idle.for, idle.for + DAY_S].map((forS) => Math.min(forS, MAX_IDLE_S))
+  return agesS.map((forS) => ({ ...run, schedule: { ...run.schedule, idle: { ...idle, for: forS } } }))
+}
 
 /** Multiplies all times, so that a fault outlasts a timeout that has grown. The order of the events stays. */
 export const stretch = (run: RunRecord, wanted: number): RunRecord => {
