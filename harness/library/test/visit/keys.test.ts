@@ -15,6 +15,27 @@ test('a key is found in a header, in the query and in the body, and nothing else
   ])
 })
 
+const sendWithNewKey = (body: RequestInit['body']) => {
+  const request = { url: new URL('http://api/orders'), headers: new Headers(), body }
+  replaceKeys(request, (key) => new StepKeys().choose('order', 'new', key))
+  return request.body
+}
+
+test.each([
+  ['{"idempotency_key":4711}', '{"idempotency_key":5822}'],
+  ['{"idempotencyKey": 95,"n":1}', '{"idempotencyKey": 6,"n":1}'],
+  ['{"idempotency_ttl":60}', '{"idempotency_ttl":60}'],
+])('a key may be a number: %s becomes %s', (written, sent) => {
+  expect(sendWithNewKey(written)).toBe(sent)
+})
+
+test("a key is found beside a file, and the test's own form stays as it is", () => {
+  const [form, file] = [new FormData(), new File(['text'], 'a.txt')]
+  form.append('idempotency_key', 'k1')
+  form.append('file', file)
+  expect([...(sendWithNewKey(form) as FormData).values(), form.get('idempotency_key')]).toEqual(['l2', file, 'k1'])
+})
+
 test.each([
   ['3f1c7a52-9b0e-4d68-8a41-6e2d5c90b7f3', '3f1c7a52-9b0e-4d68-8a41-6e2d5c01c8a4'],
   ['"Z-9"', '"G-0"'],

@@ -4,6 +4,9 @@ import type { StepInput } from '../../../../checkers/data-types/invariants/visit
 const KEY_HEADER = /idempoten|^(paypal|repeatability)-request-id$/
 /** A field of JSON, and one of a query or a form. */
 const KEY_FIELD = /("[\w-]*idempoten[\w-]*"\s*:\s*"|(?:^|[?&])[\w-]*idempoten[\w-]*=)([^"&\\]+)/gi
+/** A field of JSON whose value is a number. Its name must say more, because a number may be the key's lifetime. */
+const NUMERIC_KEY_FIELD = /("[\w-]*idempoten[\w-]*(?:key|token|id)"\s*:\s*)(\d+)/gi
+const KEY_NAME = /idempoten/i
 
 export interface WriteRequest {
   readonly url: URL
@@ -14,11 +17,20 @@ export interface WriteRequest {
 /** Replaces each idempotency key in the headers, the query and the body of a request. */
 export const replaceKeys = (request: WriteRequest, replace: (key: string) => string): void => {
   const { url, headers, body } = request
-  const inText = (text: string): string => text.replace(KEY_FIELD, (_, name, key) => name + replace(key))
+  const inText = (text: string): string =>
+    text
+      .replace(KEY_FIELD, (_, name, key) => name + replace(key))
+      .replace(NUMERIC_KEY_FIELD, (_, name, key) => name + replace(key).replace(/^0+(?=\d)/, ''))
   for (const [name, key] of [...headers]) if (KEY_HEADER.test(name)) headers.set(name, replace(key))
   if (url.search !== '') url.search = inText(url.search)
   if (typeof body === 'string') request.body = inText(body)
   if (body instanceof URLSearchParams) request.body = new URLSearchParams(inText(`${body}`))
+  if (body instanceof FormData) {
+    const form = new FormData()
+    for (const [name, value] of body)
+      form.append(name, typeof value === 'string' && KEY_NAME.test(name) ? replace(value) : value)
+    request.body = form
+  }
 }
 
 const ALPHABETS = ['0123456789', 'abcdef', 'ghijklmnopqrstuvwxyz'].flatMap((one) => [one, one.toUpperCase()])
