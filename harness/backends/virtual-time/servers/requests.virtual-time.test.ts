@@ -98,6 +98,19 @@ ask(s, b" ".join(bytes([97 + n % 26, 97 + n // 26]) * 3 for n in range(50)))`)
   ])
 })
 
+test('a request whose text is in another script has its words, and random bytes have none', async () => {
+  const { sent } = await talk(`
+import hashlib
+for letter in [0xe9, 0x416, 0x6f22, 0x1f600]:
+    text = chr(letter).encode() * 50
+    ask(connect(), b"SET note " + text)
+    # The length is no text, and the last character is incomplete.
+    ask(connect(), bytes([0x81, 0xfe, 0, 0xc8]) + b"PUT note " + text[:-1])
+for n in range(20): ask(connect(), hashlib.sha512(bytes([n])).digest())`)
+  const named = Array.from({ length: 4 }, () => ['a: SET note', 'a: PUT note']).flat()
+  expect(sent).toEqual([...named, ...Array(20).fill('a: about 64 bytes')])
+})
+
 test('the words of a request end before a secret', async () => {
   addSecret('Correct!Horse!Battery')
   const { sent, hit } = await talk('ask(connect(), b"AUTH default Correct!Horse!Battery")', {})

@@ -1,7 +1,7 @@
 /*
  * Reduces a message to its words, so that requests of one kind look the same whatever their numbers
  * and IDs. This knows no protocol. A message without words, such as an encrypted one, is described
- * by its size.
+ * by its size. Words are ASCII, as those of protocols are: text in other scripts is only data.
  */
 #include "network/network.h"
 #include <ctype.h>
@@ -15,16 +15,29 @@
 #define MAX_SHOWN 96
 #define SEEN_BITS 4096
 
-/* A record of TLS, or bytes of which too many are not ASCII to be text or small integers. */
+/* Returns the length of the character of UTF-8 that begins here, or 0 for ASCII and for no text. */
+static size_t measure_character(const uint8_t *data, size_t size) {
+  if (data[0] < 0xc2 || data[0] > 0xf4) return 0;
+  size_t length = 2 + (data[0] >= 0xe0) + (data[0] >= 0xf0);
+  for (size_t i = 1; i < length; i++)
+    if (i == size || data[i] >> 6 != 2) return 0;
+  return length;
+}
+
+/*
+ * A record of TLS, or bytes of which too many are not ASCII to be text or small integers. Of random
+ * such bytes, one in six belongs to a character of UTF-8. In a text, all but its framing do.
+ */
 static bool looks_encrypted(const uint8_t *data, size_t size) {
   if (size >= 5 && data[0] >= 20 && data[0] <= 23 && data[1] == 3 && data[2] <= 4) return true;
-  size_t high = 0, longest = 0, letters = 0;
+  size_t high = 0, in_characters = 0, longest = 0, letters = 0;
   for (size_t i = 0; i < size; i++) {
     high += data[i] >= 0x80;
+    in_characters += measure_character(data + i, size - i);
     letters = isalpha(data[i]) ? letters + 1 : 0;
     longest = later(longest, letters);
   }
-  return 10 * high > 3 * size && longest < 10;
+  return 10 * high > 3 * size && 4 * in_characters < 3 * high && longest < 10;
 }
 
 /* Keeps the three highest bits, because the size of one kind of message varies a little. */
