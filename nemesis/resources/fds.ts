@@ -38,6 +38,11 @@ export default defineNodeFault({
     )
     return buildEvidenceFromCount(limited, targets, `nodes limited: ${files.join(', ')}`)
   },
+  mayMiss: true,
+  async remark({ resources }, { targets }) {
+    const counts = await Promise.all(targets.map((name) => resources.countRefusedFds(name)))
+    return counts.every((count) => count === 0) ? `it affected no call of ${targets.join(', ')}` : undefined
+  },
   async heal(cluster) {
     await cluster.resources.liftFds()
     await startNodes(cluster)

@@ -33,9 +33,9 @@ export default defineNodeFault({
     const targets: Targets = planTargets(topology, random, nth, 'minority')
     return kind === 'oom' ? { kind, targets } : { kind, targets, spareMb: random.pick([4, 16]) }
   },
-  /** @returns the limits in bytes, and the process IDs before the injection */
+  /** @returns the limits in bytes, and the process IDs and the shortages before the injection */
   async inject(cluster, nodes, plan) {
-    const pids = await listPids(cluster, nodes)
+    const [pids, shortages] = await Promise.all([listPids(cluster, nodes), countShortages(cluster, nodes)])
     const limits = await Promise.all(
       nodes.map(async (name): Promise<readonly [string, number]> => {
         const { used, needed } = (await cluster.resources.memory(name)) ?? { used: 0, needed: 0 }
@@ -45,10 +45,21 @@ export default defineNodeFault({
     )
     await cluster.resources.limitMemory(Object.fromEntries(limits))
     if (plan.kind === 'oom') await cluster.resources.exhaustMemory(nodes)
-    return { kind: plan.kind, limits: Object.fromEntries(limits), pids }
+    return { kind: plan.kind, limits: Object.fromEntries(limits), pids, shortages }
   },
   observe: (cluster, { targets, done: { kind, limits, pids } }) =>
     kind === 'oom' ? checkKilled(cluster, targets, pids) : checkLimited(cluster, targets, kind, limits),
+  mayMiss: true,
+  async remark(cluster, { targets, done: { kind, pids, shortages } }) {
+    if (kind === 'oom') return undefined
+    const [now, ...running] = await Promise.all([
+      countShortages(cluster, targets),
+      ...targets.map((name) => listPids(cluster, [name])),
+    ])
+    // The counters of a node that the kernel has killed begin again at 0.
+    const isSpared = (nth: number) => now[nth] === shortages[nth] && running[nth]!.some((pid) => pids.includes(pid))
+    return targets.keys().every(isSpared) ? `${targets.join(', ')} never lacked memory` : undefined
+  },
   async heal(cluster) {
     await cluster.resources.liftMemory()
     const killed = await Promise.all(
@@ -69,6 +80,12 @@ export default defineNodeFault({
 
 const listPids = async (cluster: ClusterWith<'processes'>, nodes: readonly string[]): Promise<readonly number[]> =>
   (await Promise.all(nodes.map((name) => cluster.processes.list(name)))).flat().map(({ pid }) => pid)
+
+/** How often each node has reached its limit, or has missed a page of its cache. */
+const countShortages = async (cluster: ClusterWith<'resources'>, nodes: readonly string[]) =>
+  (await Promise.all(nodes.map((name) => cluster.resources.memory(name)))).map((one) =>
+    one ? one.hits + one.rereads : 0,
+  )
 
 const checkKilled = async (
   cluster: ClusterWith<'processes' | 'resources'>,

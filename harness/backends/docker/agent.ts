@@ -22,6 +22,8 @@ export interface Agent extends SharedAgent {
   readonly containerId: string
   /** Reads cgroup files (`CONTROLLER/FILE`) of the container that runs `pid`. Returns lines `CONTROLLER FILE LINE`. */
   readGroups(pid: number | 'self', files: readonly string[]): Promise<string>
+  /** Controls a count of failed calls (`failed-calls.ts`). `containers.pl` lists the arguments. */
+  askCounter(verb: 'watch' | 'watched' | 'unwatch', ...args: readonly (string | number)[]): Promise<string>
 }
 
 /** The extra container settings that the agent needs for disk faults. */
@@ -102,6 +104,10 @@ class ContainerAgent extends AgentConnection implements Agent {
 
   async readGroups(pid: number | 'self', files: readonly string[]): Promise<string> {
     return (await this.request(`groups ${pid} ${files.join(' ')}`)).out
+  }
+
+  async askCounter(verb: string, ...args: readonly (string | number)[]): Promise<string> {
+    return (await this.request([verb, ...args].join(' '))).out
   }
 
   protected connect(events: ChannelEvents): Promise<Channel> {

@@ -1,7 +1,10 @@
 # The part of the agent (shared/agent/agent.pl) that finds and measures the processes of containers. Its argument is the id
-# of the agent's own container. It adds one request:
+# of the agent's own container. It adds these requests:
 #
 #   ID groups PID CONTROLLER/FILE...      files of its control groups, as lines "CONTROLLER FILE LINE"
+#   ID watch NAME PID TRACEPOINT ERRNO    begins to count the system calls of its container that return this error
+#   ID watched NAME                       that count; nothing if there is none
+#   ID unwatch NAME                       ends it
 #
 # CONTAINER is ID/KIND/PID. Without control groups, KIND says how PID leads to its processes: they have joined the network
 # of this "holder", or share the pid namespace of this "first" process, or it is the "only" one.
@@ -103,6 +106,42 @@ sub pids_by_namespace {
   return grep { $space->($_, $shared) eq $wanted && !$foreign{$space->($_, 'pid')} } map { m{(\d+)$} } glob '/proc/[0-9]*';
 }
 
+# For each name, its counters: one for each processor. The kernel counts, and stops no process for it.
+my %watches;
+
+# Returns nothing for a processor that is offline.
+sub open_counter {
+  my ($group, $processor, $tracepoint, $errno) = @_;
+  my ($type_tracepoint, $disabled, $of_group_and_cloexec, $set_filter, $enable) = (2, 1, 4 | 8, 0x40082406, 0x2400);
+  my ($settings, $filter) = (pack('LLQ x24 Q x16', $type_tracepoint, 64, $tracepoint, $disabled), "ret == -$errno\0");
+  my $fd = syscall(call_number('perf_event_open'), $settings, fileno $group, $processor + 0, -1, $of_group_and_cloexec);
+  return if $fd < 0 && $! == 19;
+  open(my $counter, '<&=', $fd) or die "the kernel does not count calls\n";
+  ioctl($counter, $set_filter, $filter) && ioctl($counter, $enable, 0) or die "cannot count calls: $!\n";
+  return $counter;
+}
+
+sub watch {
+  my ($id, $name, $pid, @event) = @_;
+  delete $watches{$name};
+  my $groups = groups($pid);
+  my $unified = $groups->{unified} // '';
+  # Beside the hierarchies of version 1, that of version 2 has a folder of its own.
+  my ($folder) = grep { defined && -d } $groups->{perf_event}, $unified, $unified =~ s{^/host/cgroup/}{/host/cgroup/unified}r;
+  open(my $group, '<', $folder // '') or die "it has no control group for perf\n";
+  my @counters = map { open_counter($group, /(\d+)$/, @event) } glob '/sys/devices/system/cpu/cpu[0-9]*';
+  $watches{$name} = \@counters if @counters;
+  answer($id, 0, '', '');
+}
+
+sub watched {
+  my ($id, $name) = @_;
+  my $sum = '';
+  for (@{$watches{$name} || []}) { sysread($_, my $count, 8) or die "$!\n"; $sum += unpack 'Q', $count }
+  answer($id, 0, $sum, '');
+}
+
 our %requests;
-$requests{groups} = \&group_files;
+@requests{qw(groups watch watched)} = (\&group_files, \&watch, \&watched);
+$requests{unwatch} = sub { delete $watches{$_[1]}; answer($_[0], 0, '', '') };
 serve();

@@ -13,6 +13,7 @@ import type { Engine } from '../shared/engine/engine.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
 import { createNodeRunner, inspectNode, readNodePid } from './containers.ts'
+import { FailedCalls } from './failed-calls.ts'
 import { readLimits, setLimits } from './limits.ts'
 import type { DockerNode } from './node.ts'
 import { isPodman } from './podman.ts'
@@ -148,7 +149,7 @@ export const parseCpuUse = (read: Readings): CpuUse => {
 }
 
 const memoryFiles = [
-  ...['usage_in_bytes', 'limit_in_bytes', 'failcnt', 'stat'].map((file) => `memory/memory.${file}`),
+  ...['usage_in_bytes', 'limit_in_bytes', 'failcnt', 'memsw.failcnt', 'stat'].map((file) => `memory/memory.${file}`),
   ...['current', 'max', 'events', 'stat'].map((file) => `unified/memory.${file}`),
 ]
 
@@ -162,7 +163,9 @@ const memoryUse = (read: Readings): MemoryUse => {
   return {
     used,
     needed: Math.max(0, used - cached[0]! - cached[1]!),
-    hits: first('memory.failcnt', 'memory.events max') ?? 0,
+    // With cgroup v1, a page first meets the limit that includes swap.
+    hits: (first('memory.failcnt', 'memory.events max') ?? 0) + (first('memory.memsw.failcnt') ?? 0),
+    rereads: first('memory.stat workingset_refault_file', 'memory.stat workingset_refault') ?? 0,
     ...(limit < UNLIMITED_BYTES ? { limit } : {}),
   }
 }
@@ -199,7 +202,8 @@ const openFiles = (
   _engine: Engine,
   agent: Agent,
   nodes: readonly DockerNode[],
-): Pick<Resources, 'limitFds' | 'fds' | 'liftFds'> => {
+): Pick<Resources, 'limitFds' | 'fds' | 'countRefusedFds' | 'liftFds'> => {
+  const refused = new FailedCalls(agent, nodes, 'EMFILE')
   /**
    * Each process's limit before the fault, by pid. A process that started later is reset to the holder container's
    * limit.
@@ -224,8 +228,13 @@ const openFiles = (
   }
 
   return {
-    limitFds: (names, spare) =>
-      createNodeRunner(nodes)(names, async (node) => Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare)))),
+    limitFds: async (names, spare) => {
+      await refused.watch(names)
+      await createNodeRunner(nodes)(names, async (node) =>
+        Promise.all((await pidsOf(node)).map((pid) => limit(pid, spare))),
+      )
+    },
+    countRefusedFds: (name) => refused.count(name),
     fds: async (name): Promise<FileUse | undefined> => {
       const pid = await readNodePid(findNode(nodes, name))
       const now = pid > 0 ? await readFileLimits(agent, pid) : undefined
@@ -240,6 +249,7 @@ const openFiles = (
         }),
       )
       before.clear()
+      await refused.stop()
     },
   }
 }

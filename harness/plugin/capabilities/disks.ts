@@ -102,7 +102,7 @@ export interface Disks {
 
   /**
    * How many calls of the node itself its disk has `refused` (failed or blocked) or `slowed`, since the last such fault
-   * began on it. Undefined if the backend does not see the calls.
+   * began on it. In containers, slowed pages stand for calls. Ask before the heal. Undefined if the kernel cannot tell.
    */
   countAffected(node: string, how: 'refused' | 'slowed'): Promise<number | undefined>
   /** For a node without a data folder, the error that says so. Absent if every node has one. */

@@ -17,6 +17,8 @@ export interface MemoryUse {
   readonly limit?: number
   /** How often the node reached its limit. */
   readonly hits: number
+  /** How many pages it has read again, because the kernel had evicted them. */
+  readonly rereads: number
 }
 
 /** The open files of a node's main process. */
@@ -47,5 +49,7 @@ export interface Resources {
   /** Limits open files: each process may open `spare` more files than it has open now. */
   limitFds(nodes: readonly string[], spare: number): Promise<void>
   fds(node: string): Promise<FileUse | undefined>
+  /** How many of its calls have failed for lack of files since `limitFds`. Undefined if the kernel cannot tell. */
+  countRefusedFds(node: string): Promise<number | undefined>
   liftFds(): Promise<void>
 }

@@ -1,5 +1,6 @@
 # limit JAIL PID BYTES: limits the disk of a node's control group to so many bytes a second; 0 lifts the limit.
 # measure JAIL PID BYTES: writes so many bytes in the node's control group, past the page cache; prints dd's summary.
+# count JAIL PID: prints the bytes that the control group has read from that disk, and written to it.
 # PID is the node's process. Control groups have blkio.throttle files in version 1, and io.max in version 2.
 
 set -e
@@ -29,7 +30,11 @@ if [ -z "$folder" ]; then
   exit 1
 fi
 [ ! -e "$folder/partition" ] || device=$(cat "$folder/../dev")
-if [ -n "$path" ]; then
+if [ "$1" = count ]; then
+  [ -n "$path" ] && file=blkio.throttle.io_service_bytes || file=io.stat
+  exec perl -e '($device, $file) = @ARGV; open(F, "<", $file) or die "$file: $!\n"; $_ = join "", grep { /^$device / } <F>;
+    printf "%d %d", /(?:Read |rbytes=)(\d+)/ ? $1 : 0, /(?:Write |wbytes=)(\d+)/ ? $1 : 0' "$device" "$group/$file"
+elif [ -n "$path" ]; then
   for way in read write; do
     echo "$device $4" > "$group/blkio.throttle.$way"_bps_device
   done

@@ -66,6 +66,7 @@ export const joinResources = joinHosts<Resources>({
   memory: 'node',
   wasOutOfMemory: 'node',
   fds: 'node',
+  countRefusedFds: 'node',
   liftCpu: 'all',
   liftMemory: 'all',
   liftFds: 'all',

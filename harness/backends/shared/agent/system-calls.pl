@@ -6,9 +6,9 @@ sub find_call {
   require Config;
   my %numbers = (
     x86_64 => { clock_gettime => 228, ptrace => 101, setns => 308,
-      unshare => 272, mount => 165, sethostname => 170, prctl => 157, setsid => 112 },
+      unshare => 272, mount => 165, sethostname => 170, prctl => 157, setsid => 112, perf_event_open => 298 },
     aarch64 => { clock_gettime => 113, ptrace => 117, setns => 268,
-      unshare => 97, mount => 40, sethostname => 161, prctl => 167, setsid => 157 },
+      unshare => 97, mount => 40, sethostname => 161, prctl => 167, setsid => 157, perf_event_open => 241 },
   );
   my ($processor) = split /-/, $Config::Config{archname};
   return $numbers{$processor}{$_[0]};
