@@ -25,7 +25,7 @@ export const visit: Kind = ({ workload }) =>
     leastLevel: 1,
     needsUsualFaults: false,
     hasFullRuns: false,
-    hasLevelZero: false,
+    hasLevelZero: true,
     needsValidSample: true,
     keepsPlainKills: true,
     listCallSets: listVisitSets,

@@ -3,10 +3,13 @@ import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { Job } from '../../executor/job.ts'
 import type { Hunt } from '../hunt/draw.ts'
+import { Knowledge } from '../hunt/knowledge.ts'
 import { createChooser } from '../hunt/strategies.ts'
 import { Coverage } from '../loop/coverage.ts'
 import { runHunt } from '../loop/hunt.ts'
-import { type Code, hunt, openWorker, target } from '../testing/worker.ts'
+import { CALL, type Code, hunt, openWorker, target, withPlans } from '../testing/worker.ts'
+import { SweepQueue } from './agenda.ts'
+import { addBreadth } from './breadth.ts'
 
 const play = async (given: Partial<Hunt>, code: Partial<Code> = {}, maxRuns = 6) => {
   const worker = openWorker({ requests: ['WRITE'], ...code })
@@ -45,6 +48,27 @@ test.each([
   expect(faults.filter((one) => /^(kill|partition)/.test(one))).toEqual(
     LEVEL_ZERO.filter((one) => one.startsWith(fault)),
   )
+})
+
+test('in a visit, each fault meets the last step that uses its link or service, and no step follows', async () => {
+  const catalog = withPlans(target.catalog, { visit: { name: 'atomic', steps: ['start'], ignore: [], allow: [] } })
+  const calls = [1, 2, 3].map((at) => ({ ...CALL, at, endS: at + 0.01, outcome: 'ok' as const }))
+  const toRequest = (from: string, at: number) =>
+    ({ type: 'request', number: at, from, to: 'p1', words: 'W', at }) as const
+  const events = [toRequest('w1', 1.001), toRequest('w1', 2.001), toRequest('clients', 3.001)]
+  const agenda = new SweepQueue()
+  const sample = (await play({}, {}, 1)).runs[0]!
+  addBreadth({ sample, recording: { calls, events }, knowledge: new Knowledge(hunt, catalog), agenda, nth: 0 })
+  const cases = agenda.list().map(({ goal, start }) => {
+    const { calls: steps = [], episodes } = start().run.schedule
+    const leadS = steps.at(-1)!.at - episodes[0]!.at!
+    return `${goal.place} ${goal.way}: step ${steps.length}, ${Math.round(1000 * leadS)} ms`
+  })
+  expect(cases).toEqual([
+    'worker → postgres cut during a step: step 2, 10 ms',
+    'worker killed during a step: step 2, -5 ms',
+    'postgres killed during a step: step 3, -5 ms',
+  ])
 })
 
 test('a hunt that ends within level 0 does not pass', async () => {

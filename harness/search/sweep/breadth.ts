@@ -3,6 +3,9 @@
  *
  * Many real bugs need no exact place, only a failure while other calls go on. These few cases find them before the
  * first probe has run. The scripts of an application share a run, like those of the later levels (`packs.ts`).
+ *
+ * A visit has no load, because its oracle executes each order of the calls whose outcome is unknown. So the fault meets
+ * one step, and level 1 needs the same references anyway.
  */
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import { toPlannedCall } from '../../../results/contracts/schedule.ts'
@@ -19,7 +22,7 @@ import type { Knowledge } from '../hunt/knowledge.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type CoverageGoal, type SweepQueue, type Task, toGoalKey } from './agenda.ts'
 import { Packer } from './packs.ts'
-import { findEndOfFaults, type Script, toSchedule } from './script.ts'
+import { findEndOfFaults, type Script, toSchedule, toScript } from './script.ts'
 
 /** A cut outlasts the usual timeouts. A dead service refuses its callers at once, so it need not stay down long; s. */
 const LENGTH_S = { cut: 6, kill: 1 }
@@ -31,10 +34,14 @@ const LEAD_S = { cut: 0.2, kill: 0.001 }
 interface BroadCase {
   readonly goal: CoverageGoal
   readonly fault: PlannedFault
-  readonly lengthS: number
-  /** When the sample has sent its requests on this link, s. */
+  readonly kind: keyof typeof LENGTH_S
+  /** When the sample has sent its requests on this link, or from and to this service; s. */
   readonly usesS: readonly number[]
 }
+
+/** A fault could not be noticed by the requests of the start or of the final reads. */
+const listRequests = ({ events, calls, finalCallS = Infinity }: Recording) =>
+  events.flatMap((one) => (one.type === 'request' && one.at >= calls[0]!.at && one.at < finalCallS ? one : []))
 
 const nameGroup = ({ name, service, role }: Member): string => service ?? role ?? name
 
@@ -43,29 +50,29 @@ const nameGroup = ({ name, service, role }: Member): string => service ?? role ?
  * arrives and gets no answer, and no new connection opens. The links with few requests come first, because their
  * authors have seen them fail least.
  */
-const listCuts = ({ events, calls, finalCallS = Infinity }: Recording, topology: Topology): readonly BroadCase[] => {
+const listCuts = (recording: Recording, topology: Topology): readonly BroadCase[] => {
   const ends = new Map(listEndpoints(topology).flatMap((one) => (one.role === JOB_ROLE ? [] : [[one.name, one]])))
   const links = new Map<string, BroadCase & { readonly usesS: number[] }>()
-  for (const event of events) {
-    // A cut could not be noticed on a link that only the start or the final reads have used.
-    if (event.type !== 'request' || event.at < calls[0]!.at || event.at >= finalCallS) continue
+  for (const event of listRequests(recording)) {
     const [sender, receiver] = [ends.get(event.from), ends.get(event.to)]
     if (sender === undefined || receiver === undefined || sender === receiver) continue
     const arePeers = nameGroup(sender) === nameGroup(receiver)
     const [from, to] = arePeers ? [sender.name, receiver.name] : [nameGroup(sender), nameGroup(receiver)]
     const goal = { unit: 'link', place: `${from} → ${to}`, way: 'cut under load' }
-    const cut = { goal, fault: builtIn.cut(to, from), lengthS: LENGTH_S.cut, usesS: [] }
+    const cut = { goal, fault: builtIn.cut(to, from), kind: 'cut' as const, usesS: [] }
     links.getOrInsert([from, to].sort().join('\n'), cut).usesS.push(event.at)
   }
   return [...links.values()].sort((a, b) => a.usesS.length - b.usesS.length)
 }
 
-const listKills = ({ members }: Topology): readonly BroadCase[] =>
+const listKills = (recording: Recording, { members }: Topology): readonly BroadCase[] =>
   [...Map.groupBy(members, nameGroup)].map(([service, nodes]) => ({
     goal: { unit: 'service', place: service, way: 'killed under load' },
     fault: builtIn.kill(nodes.map(({ name }) => name)),
-    lengthS: LENGTH_S.kill,
-    usesS: [],
+    kind: 'kill',
+    usesS: listRequests(recording).flatMap(({ from, to, at }) =>
+      nodes.some(({ name }) => name === from || name === to) ? at : [],
+    ),
   }))
 
 /**
@@ -85,15 +92,25 @@ const divideCalls = (sample: readonly RecordedOperation[], usesS: readonly numbe
 }
 
 /** Spreads the calls that meet the fault over its length. The others keep their pace. */
-const toBroadScript = (sample: readonly RecordedOperation[], { fault, lengthS, usesS }: BroadCase): Script => {
-  const { first, end } = divideCalls(sample, usesS)
+const toBroadScript = (sample: readonly RecordedOperation[], { fault, kind, usesS }: BroadCase): Script => {
+  const lengthS = LENGTH_S[kind]
+  const { first, end } = divideCalls(sample, kind === 'cut' ? usesS : [])
   const before = sample.slice(0, first).map((call) => toPlannedCall(call, call.at))
-  const at = roundToTenthMs((before.at(-1)?.at ?? 0) + (usesS.length > 0 ? LEAD_S.cut : LEAD_S.kill))
+  const at = roundToTenthMs((before.at(-1)?.at ?? 0) + LEAD_S[kind])
   const during = sample
     .slice(first, end)
     .map((call, nth, { length }) => toPlannedCall(call, roundToTenthMs(at + (lengthS * (nth + 1)) / (length + 1))))
   const after = sample.slice(end, end + CALLS.after)
   return { calls: [...before, ...during], after, episodes: [{ at, for: lengthS, ...fault }], fromS: at, isBusy: true }
+}
+
+/** The fault meets the last step that uses its link or its service, when the most state is at stake. */
+const toVisitScript = (steps: readonly RecordedOperation[], { fault, kind, usesS }: BroadCase): Script => {
+  const nth = steps.findLastIndex(({ at }) => at <= (usesS.at(-1) ?? Infinity))
+  const call = steps[nth]!
+  const script = toScript({ readyS: 0, before: steps.slice(0, nth), call, rivals: [], after: [], rank: 0 })
+  const at = kind === 'cut' ? script.fromS : roundToTenthMs(script.calls.at(-1)!.at + (call.endS - call.at) / 2)
+  return { ...script, episodes: [{ at, for: LENGTH_S[kind], ...fault }], fromS: at }
 }
 
 export interface BreadthOptions {
@@ -110,14 +127,15 @@ export interface BreadthOptions {
 export const addBreadth = ({ sample, recording, knowledge, agenda, nth }: BreadthOptions): void => {
   if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
   const { catalog, system, hunt } = knowledge
-  const canPack = planWorkload(sample, catalog.workloads.get(sample.workload)!).choices !== undefined
+  const { choices, visit } = planWorkload(sample, catalog.workloads.get(sample.workload)!)
+  const canPack = choices !== undefined && visit === undefined
   const plan = ({ schedule, timeLimitS }: Pick<RunRecord, 'schedule' | 'timeLimitS'>): RunRecord =>
     planRun({ ...sample, timeLimitS, schedule: { start: canPack ? 'warm' : 'idle', ...schedule } }, catalog)
   const packer = new Packer(agenda, plan, () => false)
   const topology = buildTopology(system, sample.nodes, hunt.systemVersion)
-  const cases = [...listCuts(recording, topology), ...listKills(topology)]
+  const cases = [...listCuts(recording, topology), ...listKills(recording, topology)]
   for (const [rank, one] of cases.filter(({ fault }) => knowledge.mayPlace(fault.fault)).entries()) {
-    const script = toBroadScript(recording.calls, one)
+    const script = (visit ? toVisitScript : toBroadScript)(recording.calls, one)
     const learn = (result: RunResult): void => {
       agenda.noteResult(task, result)
       if (result.verdict.valid !== 'unknown' && result.activity?.effectiveEpisodes?.length) agenda.finish(task)
@@ -127,7 +145,7 @@ export const addBreadth = ({ sample, recording, knowledge, agenda, nth }: Breadt
       level: 0,
       rank: nth * cases.length + rank,
       groups: [],
-      goal: one.goal,
+      goal: visit ? { ...one.goal, way: one.goal.way!.replace('under load', 'during a step') } : one.goal,
       episodes: script.episodes,
       isPacked: canPack,
       kind: 'fault',
