@@ -143,7 +143,7 @@ export const excuses = {
   },
   suspended: {
     says: 'a node failed after schism had suspended all nodes, to let them get old',
-    needs: 'a shorter suspension does the same, and a run without one does not, within two million system calls',
+    needs: 'a shorter suspension does the same, and a whole run without one does not',
     isForFailure: true,
   },
   'masked-field': {

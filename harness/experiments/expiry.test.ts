@@ -25,6 +25,8 @@ interface Settings {
   readonly reasons?: readonly Reason[]
   /** Whether another invariant is about carts, which expire after half an hour. */
   readonly hasCarts?: boolean
+  /** Whether a run without a suspension reaches its limit of system calls. */
+  readonly isBusy?: boolean
 }
 
 /** Returns the verdict of a run with a fault that has troubled one checker. */
@@ -56,7 +58,9 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
     observeExpiry(run, toResult(true), mayLogIn),
     async ({ schedule }) => {
       const idleS = schedule.idle?.for ?? 0
-      return toResult(fails({ ...schedule, idleS }), idleS)
+      const isCutOff = settings.isBusy && schedule.idle?.staysAwake
+      const result = toResult(fails({ ...schedule, idleS }), idleS)
+      return isCutOff ? { ...result, reasons: [{ code: 'abandoned', message: '' }] } : result
     },
   )
   const verdict = excuseExpiry(checker, BROKEN, toHistory([...seen, ...evidence]))
@@ -97,6 +101,11 @@ const SUSPENDED = { checker: 'run-processes', isSuspended: true }
 
 test('a node that ends after any suspension, and never without one, is excused', async () => {
   expect(await judge(({ idle }) => idle !== undefined && !idle.staysAwake, SUSPENDED)).toBe('suspended')
+})
+
+test('there is no verdict if no run gets that old without a suspension', async () => {
+  const failsOnlyIfOld = ({ idle }: Schedule): boolean => idle !== undefined && !idle.staysAwake
+  expect(await judge(failsOnlyIfOld, { ...SUSPENDED, isBusy: true })).toBe('unknown')
 })
 
 testExcuse('suspended', 'a timer that crashes its node after half an hour', () => judge(afterHalfAnHour, SUSPENDED))

@@ -52,25 +52,30 @@ const failsWithErrors = (history: History): boolean => {
   return stopped === undefined || (stopped.every((one) => !one.isRefused) && stopped.some((one) => !one.hasOldInputs))
 }
 
-/** Returns those of the checkers whose failure needs no suspension. */
-function* keepIndependent(run: RunRecord, checkers: readonly string[]): Experiment<Executed, readonly string[]> {
+/** Returns those of the checkers whose failure needs no suspension; undefined if no run gets that old awake. */
+function* keepIndependent(
+  run: RunRecord,
+  checkers: readonly string[],
+): Experiment<Executed, readonly string[] | undefined> {
   const idle = run.schedule.idle!
   const shorter = withIdle(run, { ...idle, for: Math.round(0.9 * idle.for) })
   const sooner = yield* ask({ run: shorter, purpose: 'the same run with less idle time', read: readResult })
   const doubtful = checkers.filter((name) => sooner.troubled.includes(name))
   if (doubtful.length === 0) return checkers
   const awake = withIdle(run, { ...idle, staysAwake: true })
-  const { troubled } = yield* ask({
+  const { troubled, hasEnded } = yield* ask({
     run: { ...awake, schedule: { ...awake.schedule, maxSystemCalls: MAX_AWAKE_CALLS } },
     purpose: 'the same run without a suspension',
     // It is too costly for each candidate of the minimizer.
     key: [run.userSystem ?? run.system, run.seed, run.options, doubtful, Math.round(Math.log2(idle.for))],
     // A run that has reached its limit has no final phase, which says nothing against the system.
     read: ({ verdict, reasons }) => ({
+      hasEnded: reasons.length === 0,
       troubled: listTroubled(reasons.length === 0 ? verdict : { ...verdict, reasons: [] }),
     }),
   })
-  return checkers.filter((name) => !doubtful.includes(name) || troubled.includes(name))
+  const blamed = checkers.filter((name) => !doubtful.includes(name) || troubled.includes(name))
+  return hasEnded || blamed.length > 0 ? blamed : undefined
 }
 
 /**
@@ -106,6 +111,7 @@ export function* observeExpiry(
   const isOutage = !hasOldLogin && idle.for < MIN_CERTIFICATE_LIFE_S && failsWithErrors(history)
   const failures = troubled.filter((name) => SELF_REPORTS.includes(name) || (name === LIVENESS && isOutage))
   const blamed = idled.suspension && failures.length > 0 ? yield* keepIndependent(run, failures) : failures
+  if (blamed === undefined) return [{ kind: 'expiry', cause: 'unknown', checkers: open }]
   if (blamed.length > 0) return blamed.includes(LIVENESS) ? [{ kind: 'young-control', working: young.working }] : []
   // Carts that expire do not excuse the violation of another invariant, which time alone leaves intact.
   const isUnrelated = (name: string): boolean =>
