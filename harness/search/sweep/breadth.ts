@@ -25,11 +25,11 @@ import { Packer } from './packs.ts'
 import { findEndOfFaults, type Script, toSchedule, toScript } from './script.ts'
 
 /** A cut outlasts the usual timeouts. A dead service refuses its callers at once, so it need not stay down long; s. */
-const LENGTH_S = { cut: 6, kill: 1 }
+const LENGTH_S = { link: 6, service: 1 }
 /** The calls before the fault, the least number during it, and those after it. */
 const CALLS = { before: 8, during: 20, after: 8 }
 /** A kill comes this long after a call has begun, and so within it. A cut lets its connections open first; s. */
-const LEAD_S = { cut: 0.2, kill: 0.001 }
+const LEAD_S = { link: 0.2, service: 0.001 }
 
 interface BroadCase {
   readonly goal: CoverageGoal
@@ -59,7 +59,7 @@ const listCuts = (recording: Recording, topology: Topology): readonly BroadCase[
     const arePeers = nameGroup(sender) === nameGroup(receiver)
     const [from, to] = arePeers ? [sender.name, receiver.name] : [nameGroup(sender), nameGroup(receiver)]
     const goal = { unit: 'link', place: `${from} → ${to}`, way: 'cut under load' }
-    const cut = { goal, fault: builtIn.cut(to, from), kind: 'cut' as const, usesS: [] }
+    const cut = { goal, fault: builtIn.cut(to, from), kind: 'link' as const, usesS: [] }
     links.getOrInsert([from, to].sort().join('\n'), cut).usesS.push(event.at)
   }
   return [...links.values()].sort((a, b) => a.usesS.length - b.usesS.length)
@@ -69,7 +69,7 @@ const listKills = (recording: Recording, { members }: Topology): readonly BroadC
   [...Map.groupBy(members, nameGroup)].map(([service, nodes]) => ({
     goal: { unit: 'service', place: service, way: 'killed under load' },
     fault: builtIn.kill(nodes.map(({ name }) => name)),
-    kind: 'kill',
+    kind: 'service',
     usesS: listRequests(recording).flatMap(({ from, to, at }) =>
       nodes.some(({ name }) => name === from || name === to) ? at : [],
     ),
@@ -94,7 +94,7 @@ const divideCalls = (sample: readonly RecordedOperation[], usesS: readonly numbe
 /** Spreads the calls that meet the fault over its length. The others keep their pace. */
 const toBroadScript = (sample: readonly RecordedOperation[], { fault, kind, usesS }: BroadCase): Script => {
   const lengthS = LENGTH_S[kind]
-  const { first, end } = divideCalls(sample, kind === 'cut' ? usesS : [])
+  const { first, end } = divideCalls(sample, kind === 'link' ? usesS : [])
   const before = sample.slice(0, first).map((call) => toPlannedCall(call, call.at))
   const at = roundToTenthMs((before.at(-1)?.at ?? 0) + LEAD_S[kind])
   const during = sample
@@ -109,7 +109,7 @@ const toVisitScript = (steps: readonly RecordedOperation[], { fault, kind, usesS
   const nth = steps.findLastIndex(({ at }) => at <= (usesS.at(-1) ?? Infinity))
   const call = steps[nth]!
   const script = toScript({ readyS: 0, before: steps.slice(0, nth), call, rivals: [], after: [], rank: 0 })
-  const at = kind === 'cut' ? script.fromS : roundToTenthMs(script.calls.at(-1)!.at + (call.endS - call.at) / 2)
+  const at = kind === 'link' ? script.fromS : roundToTenthMs(script.calls.at(-1)!.at + (call.endS - call.at) / 2)
   return { ...script, episodes: [{ at, for: LENGTH_S[kind], ...fault }], fromS: at }
 }
 
