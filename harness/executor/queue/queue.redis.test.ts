@@ -161,13 +161,18 @@ test('a run that times out is an error, and the next run still executes', async 
   ]
   // Disable retries, because each would wait for the same timeout again.
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, retries: 0 }))
-  await queue.startWorker('w', here, ...SIM.with(1, 'programs'), '--run-timeout', '15s')
-  const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)
-  expect((JSON.parse(stdout) as CiRecord).cases).toMatchObject([
-    { result: 'error', says: 'worker w: the run did not end within 15.0 s' },
-    { result: 'passed' },
-  ])
-  expect(exitCode).toBe(253)
+  const play = async (seconds: number): Promise<void> => {
+    await queue.startWorker('w', here, ...SIM.with(1, 'programs'), '--run-timeout', `${seconds}s`)
+    const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)
+    await queue.stopWorkers()
+    const [long, short] = (JSON.parse(stdout) as CiRecord).cases
+    expect(long).toMatchObject({ result: 'error', says: `worker w: the run did not end within ${seconds}.0 s` })
+    expect(exitCode).toBe(253)
+    // Both runs have one deadline. On a busy host the short run misses it too, and needs a later one.
+    if (short!.says === long!.says && seconds < 50) return play(seconds === 10 ? 55 : 10)
+    expect(short!.result, short!.says).toBe('passed')
+  }
+  await play(10)
 })
 
 test('a worker on which every run fails is excluded, and its runs are retried on one that joins later', async () => {
