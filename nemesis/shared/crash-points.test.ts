@@ -57,6 +57,16 @@ const LATE_SYNC = [
   { type: 'unsynced', at: 2, node: 'n2', changes: [write(1, 'log', true)] },
 ] as const
 
+test('the loss of a change that may have been acknowledged before its sync comes first', () => {
+  const findFirst = (changes: UnsyncedChange[]) =>
+    listSyncCrashPoints(toRun([sync(0.5, 'n2', 'db'), sync(1, 'n2', 'log', changes)]))
+      .filter(({ rank }) => rank < 0)
+      .map(({ at, plan }) => [at, plan.keeps.n2])
+  expect(findFirst([write(1, 'log', true)])).toEqual([[0.99, 'none']])
+  // A file that is never synced says nothing about this sync.
+  expect(findFirst([write(1, 'hints', true), write(2, 'log')])).toEqual([])
+})
+
 const listSurvivors = (run: RecordedRun) =>
   [...listSyncCrashPoints(run), ...listUnsyncedCrashPoints(run)].map(({ plan }) => plan.keeps.n2)
 

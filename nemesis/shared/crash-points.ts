@@ -24,6 +24,8 @@ type Failure = { readonly targets: readonly string[]; readonly keeps: CrashState
 
 /** The states of one moment get these ranks, in order. Further states are not tried. */
 const RANKS = [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2] as const
+/** The rank of losing all, if the node has not waited for its sync. */
+const SUSPECT_RANK = -0.5
 /** The maximum number of crash states to try on backing services, such as a database, for one recorded run. */
 const MAX_BACKING_STATES = 6
 /** Syncs that are closer than this belong to one operation, s. */
@@ -82,6 +84,10 @@ const isFirstWrite = (run: RecordedRun, moment: Moment): boolean => {
   const at = findLastBoot(run) === undefined ? moment.at : run.fromS
   return moment.type === 'sync' && at - (first?.at ?? at) <= BURST_S
 }
+
+/** Whether the node has sent something between a change of a file and the end of its sync, perhaps an acknowledgement. */
+const hasSentBeforeSync = (moment: Moment): boolean =>
+  moment.type === 'sync' && moment.changes.some(({ file, precedesSend }) => precedesSend && file === moment.file)
 
 /** Moments with the same name are similar. A backing service has only one place for each file that it syncs. */
 const namePlace = (run: RecordedRun, moment: Moment): string => {
@@ -161,12 +167,13 @@ const listFailures = (run: RecordedRun, moment: Moment) => {
     .map(({ name }) => name)
   const others = mayLoseAcknowledged ? {} : Object.fromEntries(targets.map((name) => [name, 'all']))
   const penalty = isAlone ? 2 : Number(isFirstWrite(run, moment))
+  const isSuspect = mayLoseAcknowledged && hasSentBeforeSync(moment)
   return listDiskStates(changes, mayLoseAcknowledged)
     .slice(0, isAlone ? 2 : RANKS.length)
     .map(({ name, kind, keeps }, index) => ({
       name,
       kind,
-      rank: Math.min(2, RANKS[index]! + penalty) as FaultPoint['rank'],
+      rank: isSuspect && index === 0 ? SUSPECT_RANK : Math.min(2, RANKS[index]! + penalty),
       failure: { targets, keeps: { ...others, [node]: keeps } },
     }))
 }
