@@ -46,3 +46,9 @@ test('a hunt of an application without a verdict gives an example and its reason
   report.coverage.unknown.set('vacuous', { count: 3, example: 'seed 1: no call worked', advice: undefined })
   expect(print(report)).toMatch(/^no verdict;.*3 unknown.*no call worked.*most runs lack a verdict$/s)
 })
+
+test('a hunt that ends before level 1 does not say that a call has failed', () => {
+  const report = createReport(VALID, ['refund'])
+  Object.assign(report.coverage.search.sweep!.levels[0]!, { isComplete: false, done: 0, waiting: 7 })
+  expect(print(report)).not.toContain('refund')
+})

@@ -30,7 +30,9 @@ const describeGaps = ({ rules, assertions, functions, search }: Coverage): reado
     function: functions.toJson()?.unreached.length ?? 0,
   }
   const gaps = Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? pluralize(count, noun) : []))
-  const calls = printableLine(search.sweep?.scope.otherCalls.join(', ') ?? '', 300)
+  // Level 1 shows which calls succeed.
+  const otherCalls = search.sweep?.levels[0]?.waiting === 0 ? search.sweep.scope.otherCalls : []
+  const calls = printableLine(otherCalls.join(', '), 300)
   return [
     ...(calls ? [`the levels leave out ${calls}, which did not succeed in a run of a few calls`] : []),
     ...(gaps.length > 0 ? [`${formatList(gaps)}; see the page, or --verbose`] : []),
