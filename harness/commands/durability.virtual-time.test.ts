@@ -36,6 +36,7 @@ class Store:
         return self.values.get(str(key))
 
     def write(self, key, text):
+        if BUG == 'skips-same-write' and self.read(key) == text.strip(): return
         with open(self.path, 'a') as file:
             print(key, text if BUG == 'keeps-torn-end' else text.strip(), file=file, flush=True)
             if BUG != 'never-syncs': os.fsync(file)
@@ -122,6 +123,7 @@ test.each([
   ['rewrites-at-start', /^1 .*lost or damaged data in a power failure.*syscall:crash #2/],
   ['keeps-torn-end', /^1 .*lost or damaged data in a power failure.*lose-unsynced #2/],
   ['shows-then-loses', /^1 .*"shows_unsynced": true.*syscall:crash #1.*lose-unsynced #2/],
+  ['skips-same-write', /^1 .*lost or damaged data in a power failure.*syscall:crash #1.*lose-unsynced #2/],
   ['refuses-empty-log', /^1 .*after a power failure, all reads failed .*no header/],
   ['elsewhere', /^2 .*was not tested, because .* a write to \$SCHISM_DATA.* the program wrote to log\b/],
   ['only-lock-inside', /^2 .*the data even survives the removal of \$SCHISM_DATA/],

@@ -18,9 +18,11 @@ import { type HuntResult, runHunt } from '../search/loop/hunt.ts'
 import { describeLevel, listLevels } from '../search/loop/levels.ts'
 import { HuntStatus } from '../search/loop/status.ts'
 import { countSuspicions } from '../search/loop/suspicions.ts'
+import { digestFinding } from '../search/memory/fixed.ts'
 import { HuntMemory } from '../search/memory/memory.ts'
 import { restrictToShard } from '../search/memory/order.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import type { SurvivedCases } from '../search/sweep/survived.ts'
 import { describeApplicationHunt } from './application-hunt.ts'
 import { describeCauses } from './campaign.ts'
 import { doubtDurability } from './durability.ts'
@@ -42,6 +44,8 @@ export interface HuntReport extends HuntResult {
   readonly minimized: MinimizedFinding | undefined
   /** The absolute path of the hunt's page. Undefined if it could not be written. */
   readonly page: string | undefined
+  /** Undefined if the hunt has not identified its build. */
+  readonly survived?: SurvivedCases | undefined
 }
 
 /** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
@@ -76,7 +80,7 @@ const searchAndMinimize = async (
     : undefined
   request.onStart?.()
   const choosing = { level, isTimeLimitOpen: parameters.timeLimitS === undefined, hasFixedSeeds: !!request.seeds }
-  const excuses = JSON.stringify(known.map(({ rule, run }) => [rule, run.schedule]))
+  const excuses = known.map(digestFinding).join()
   const remembers = request.remembers && (seed ?? expect) === undefined
   const memory = remembers
     ? new HuntMemory({ ...running, hunt, catalog, store, choosing, shard, excuses, warn })
@@ -121,7 +125,8 @@ const searchAndMinimize = async (
   if (hunted.violation && !campaign) await writer.refresh()
   const minimized = campaign ? [...campaign.findings.values()][0] : await minimizeFound(hunted, opened, context)
   const page = await writer.finish({ ...hunted, summary, minimized })
-  return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page }
+  const survived = memory?.build ? { build: memory.build, cases: chooser.listSurvived?.() ?? [] } : undefined
+  return { ...hunted, summary, hunt, isApplication, replicaAdvice, campaign, minimized, page, survived }
 }
 
 /**

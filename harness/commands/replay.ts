@@ -13,6 +13,7 @@ import type { Job } from '../executor/job.ts'
 import { withSeeds } from '../executor/reproduction.ts'
 import { checkFinding, type PlannedFinding } from '../search/guard/check.ts'
 import { KnownFindings } from '../search/guard/known.ts'
+import { FindingMemory } from '../search/memory/fixed.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
@@ -40,7 +41,9 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   const count = seeds?.count ?? runs ?? 1
   const isExact = backends[run.backend].isDeterministic && seeds === undefined
   const isTraced = isExact && count > 1 && backends[run.backend].isInspectable
-  const job: Job = { kind: 'replay', spec: run, isPlanned: true, keep: 'always', ...(isTraced && { isTraced }) }
+  const isChecked = finding !== undefined && (runs ?? seeds) === undefined
+  const wishes = { ...(isTraced && { isTraced }), ...(isChecked && { identifiesBuild: true }) }
+  const job: Job = { kind: 'replay', spec: run, isPlanned: true, keep: 'always', ...wishes }
   return {
     command: 'replay',
     run,
@@ -49,7 +52,7 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
     budgetMs,
     isExact,
     ...(isExact && { review: (results) => compareHistories(recorded, results) }),
-    ...(finding && (runs ?? seeds) === undefined && { followUp: lookFurther(finding, recorded, budgetMs) }),
+    ...(isChecked && { followUp: lookFurther(finding, recorded, budgetMs) }),
   }
 }
 
@@ -68,7 +71,9 @@ const lookFurther =
     const others = loadKnownFindings(folders, finding.run, finding.target).filter(
       ({ path }) => resolve(path) !== resolve(file!),
     )
-    const check = await checkFinding(finding, exact, { ...options, excuse: new KnownFindings(others, options).excuse })
+    const { excuse } = new KnownFindings(others, options)
+    const memory = new FindingMemory(context.store, others, context.warn)
+    const check = await checkFinding(finding, exact, { ...options, excuse, memory })
     if (check.reasons === exact.verdict.reasons) return undefined
     const { state, says, reasons, result } = check
     const lines = [

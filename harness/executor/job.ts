@@ -29,6 +29,8 @@ interface AnyJob {
    */
   readonly keep: 'always' | 'unless-valid' | 'never'
   readonly withoutReport?: boolean
+  /** Under the supervisor: whether the result has a `build`. */
+  readonly identifiesBuild?: boolean
 }
 
 /** A run on a cluster of its own, from its start. */
@@ -73,8 +75,6 @@ interface SearchJob extends AnyJob {
 /** A run of a search that continues from a snapshot where it can. Its result also has a `recording`. */
 interface BranchJob extends AnyJob {
   readonly kind: 'branch'
-  /** Whether the result has a `build`. */
-  readonly identifiesBuild?: boolean
 }
 
 /** A run of a search once more, to measure which functions of Node programs it reaches. */

@@ -9,6 +9,7 @@ import { writeFile } from 'node:fs/promises'
 import { dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { BundleError, type BundleRequest, bundle } from '../base/bundle.ts'
+import { computeDigest } from '../base/digest.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { findDeclarationProblem } from '../base/options.ts'
 import { toRunningFile } from '../base/packed.ts'
@@ -32,8 +33,14 @@ export const importFile = async (path: string, expected?: string): Promise<Expor
   const text = await textOf(path, file)
   if (expected !== undefined && !/\bexport\b(?!\s*\{\s*\})/.test(text))
     throw new UsageError(`${path}: exports nothing, expected ${expected}`)
+  digests.set(file, computeDigest(text))
   return load(path, text)
 }
+
+const digests = new Map<string, string>()
+
+/** The digest of a file with the user's modules that it imports. Empty unless this process has imported it. */
+export const digestLoaded = (path: string): string => digests.get(resolve(path)) ?? ''
 
 const root = resolve(import.meta.dirname, '..', '..')
 const extension = extname(import.meta.filename)

@@ -36,3 +36,14 @@ export const runLogHeader = z.object({
   order: huntOrder.describe('as it was before the first run'),
 })
 export type RunLogHeader = z.infer<typeof runLogHeader>
+
+const absence = z.object({
+  covered: z.string().describe('what has been searched'),
+  doubt: z.string().optional().describe('why that proves no fix'),
+  lack: z.string().optional().describe('why it is no evidence either'),
+})
+/** The result of a search that has tested a finding, and has not seen its bug. */
+export type Absence = z.infer<typeof absence>
+
+/** `finding-DIGEST.json`, which holds for one build of the system and of schism. */
+export const cleanSearch = z.object({ build: z.string(), absence })

@@ -17,7 +17,13 @@ export interface CaseOutcome {
   readonly finding?: FindingStatus
 }
 
-export const runCase = async (one: Case, known: KnownFindings, options: CheckOptions): Promise<CaseOutcome> => {
+/** @param executed the result of the finding's exact plan, if it has already run */
+export const runCase = async (
+  one: Case,
+  known: KnownFindings,
+  options: CheckOptions,
+  executed?: RunResult,
+): Promise<CaseOutcome> => {
   const { run, finding } = one
   const conclude = ({ verdict }: RunResult) => concludeRuns([verdict], run.expect)
   if (finding === undefined) {
@@ -33,7 +39,7 @@ export const runCase = async (one: Case, known: KnownFindings, options: CheckOpt
     return { result, summary: isKnown ? passAsKnown(result, 'it shows only known findings') : conclude(result) }
   }
   if (finding.plan.known !== undefined) return describeCheck(one, await known.check(finding))
-  const exact = await executeExactPlan(finding, options)
+  const exact = executed ?? (await executeExactPlan(finding, options))
   if (run.expect === undefined)
     return describeCheck(one, await checkFinding(finding, exact, { ...options, excuse: known.excuse }))
   // A seeded bug must show its anomalies, and no others.

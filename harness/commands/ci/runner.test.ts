@@ -1,10 +1,12 @@
 /** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
 import { describe, expect, test } from 'vitest'
 import { deriveConclusion, INTERRUPTION } from '../../../results/contracts/outcome.ts'
+import { createTestFolder } from '../../../results/testing/folders.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
 import { Coverage } from '../../search/loop/coverage.ts'
+import { findAt, openWorker } from '../../search/testing/worker.ts'
 import type { Case } from './case.ts'
 import { type RunnerOptions, runCases } from './runner.ts'
 import { makeCase, makeResult } from './testing/cases.ts'
@@ -164,6 +166,32 @@ test('simulations and containers never run at the same time, and keep their orde
 
 describe('a hunt', () => {
   const hunt = { system: 'raft', parameters: {}, options: {}, budgetMs: 60_000 }
+
+  test.each([
+    ['passes is searched after the hunt', {}, undefined, ['plan', 'hunt', 'search']],
+    ['passes keeps its turn under a budget', {}, 3_600_000, ['plan', 'search', 'hunt']],
+    [
+      'fails is reported before the hunt',
+      { 'request:lose-answer CHARGE': 'CHARGE' },
+      undefined,
+      ['plan', 'red', 'hunt'],
+    ],
+  ])('a finding whose plan %s', async (_, repeats, budgetMs, order) => {
+    const finding = { ...findAt('CHARGE'), plan: {} as never }
+    const { executor } = openWorker({ requests: ['CHARGE'], repeats })
+    const events: string[] = []
+    const execute = (job: Job) => {
+      events.push(job.identifiesBuild ? 'plan' : 'search')
+      return executor.run(job, AbortSignal.any([]))
+    }
+    await run([makeCase('a', finding.run, { finding }), makeCase('b', finding.run, { hunt })], execute, {
+      hunt: () => Promise.reject(new EnvironmentError(`${events.push('hunt')}`)),
+      onRecord: (_, { outcome }) => void (outcome === 'violation' && events.push('red')),
+      timeBudget: new TimeBudget(budgetMs),
+      folder: createTestFolder(),
+    })
+    expect(events.filter((one, nth) => one !== 'search' || events[nth - 1] !== one)).toEqual(order)
+  })
 
   test('runs alone, and its failure does not end the other cases', async () => {
     const events: string[] = []

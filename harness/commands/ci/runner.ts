@@ -3,7 +3,9 @@
  * Violations are never retried, because a valid second run does not refute the first. Instead, after all cases, the
  * schedules of violations are repeated to measure how often they violate the model.
  */
+import { join } from 'node:path'
 import { formatCaseLine } from '../../../results/ci/console.ts'
+import { ciFiles } from '../../../results/ci/files.ts'
 import type { CaseRecord } from '../../../results/ci/record.ts'
 import { hasReason, INTERRUPTION, isInfrastructureFailure, type Reason } from '../../../results/contracts/outcome.ts'
 import { withConfidenceInterval } from '../../../results/contracts/violation-share.ts'
@@ -13,7 +15,11 @@ import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
 import { describeResult, type Executor, failedResult, type RunResult } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
-import { KnownFindings } from '../../search/guard/known.ts'
+import type { CheckOptions } from '../../search/guard/check.ts'
+import { executeExactPlan, KnownFindings } from '../../search/guard/known.ts'
+import { whyNoProof } from '../../search/guard/provable.ts'
+import { FindingMemory } from '../../search/memory/fixed.ts'
+import type { SurvivedCases } from '../../search/sweep/survived.ts'
 import type { HuntReport } from '../hunt.ts'
 import type { HuntProgress, SingleHuntRequest } from '../hunt-request.ts'
 import type { Case } from './case.ts'
@@ -41,13 +47,21 @@ export interface RunnerOptions {
   readonly onRecord?: (one: Case, record: CaseRecord) => void
 }
 
+/** Its signal aborts when the user interrupts the run, and when the budget is used up. */
+type Checking = CheckOptions & { readonly hunted: SurvivedCases[] }
+
 /** Returns one record per case, in the order of the cases. */
 export const runCases = async (running: RunnerOptions): Promise<readonly CaseRecord[]> => {
   const ending = AbortSignal.any([running.signal, running.timeBudget.end])
   const marked = (running.all ?? running.cases).flatMap(({ finding }) => (finding?.plan.known ? finding : []))
-  const known = new KnownFindings(marked, { ...running, signal: ending })
-  const all = running.cases.map((one) => new Attempts(one, running, ending, known))
-  await inBatches(all, running, (one) => one.run())
+  const { executor, printLine, folder } = running
+  const memory = new FindingMemory(join(folder, ciFiles.runs), marked, printLine)
+  const checking: Checking = { executor, printLine, signal: ending, memory, hunted: [] }
+  const known = new KnownFindings(marked, checking)
+  const all = running.cases.map((one) => new Attempts(one, running, checking, known))
+  await inBatches(all, running, (one) => one.begin())
+  const waiting = all.filter(({ record }) => record === undefined)
+  await inBatches(waiting, running, (one) => one.run())
   running.timeBudget.endRequiredCases()
   await inBatches(all, running, (one) => one.repeat())
   return all.map(({ record }) => record!)
@@ -87,14 +101,39 @@ const isSearch = ({ hunt, finding, run }: Case): boolean => hunt !== undefined |
 class Attempts {
   record: CaseRecord | undefined
   private last: RunResult | undefined
+  /** The result of a finding's exact plan, until its check uses it. */
+  private exact: RunResult | undefined
 
-  /** @param ending aborts when the user interrupts the run, and when the budget is used up */
   constructor(
     readonly one: Case,
     private readonly running: RunnerOptions,
-    private readonly ending: AbortSignal,
+    private readonly checking: Checking,
     private readonly known: KnownFindings,
   ) {}
+
+  /** Under a budget a finding keeps its turn, because a hunt could use up its time. */
+  private get mayFollowHunt(): boolean {
+    const { finding, run } = this.one
+    const { cases, timeBudget, signal } = this.running
+    if (!finding || finding.plan.known || run.expect || timeBudget.budgetMs !== undefined || signal.aborted)
+      return false
+    return whyNoProof(finding) === undefined && cases.some((other) => other.hunt && other.run.system === run.system)
+  }
+
+  /**
+   * Runs the case, unless it is a finding that needs a search. That waits without a record for the hunts of its system,
+   * and then leaves out what they have covered.
+   */
+  async begin(): Promise<void> {
+    const { finding, name } = this.one
+    if (finding && this.mayFollowHunt) {
+      this.running.printLine(`replays    ${name}`)
+      this.exact = await executeExactPlan(finding, this.checking)
+      const needsSearch = ['valid', 'unknown'].includes(this.exact.verdict.outcome)
+      if (needsSearch && !this.checking.memory?.read(finding, this.exact)) return
+    }
+    await this.run()
+  }
 
   async run(): Promise<void> {
     this.record =
@@ -114,7 +153,7 @@ class Attempts {
       jobs: repeatJob({ kind: 'test', spec: last.run, keep: 'never' }, config.again),
       isEnough: () => !timeBudget.fits(one),
       onResult: ({ verdict: { outcome } }) => printLine(`repeated   ${one.name}: ${outcome}`),
-      signal: this.ending,
+      signal: this.checking.signal,
     })
     if (share.runs > 0) this.record = { ...record, again: withConfidenceInterval(share) }
   }
@@ -139,8 +178,11 @@ class Attempts {
     const begun = monotonicMs()
     const onPage = (progress: HuntProgress) =>
       this.running.onRecord?.(this.one, recordRunningHunt(this.one, progress, folder))
-    const record = await hunt({ ...request, onPage }, this.ending).then(
-      (report) => ({ ...recordHunt(request, report, folder), name, place }),
+    const record = await hunt({ ...request, onPage }, this.checking.signal).then(
+      (report) => {
+        if (report.survived) this.checking.hunted.push(report.survived)
+        return { ...recordHunt(request, report, folder), name, place }
+      },
       (error: unknown) => recordCase(this.one, failedResult({ spec: this.one.run }, classifyError(error))),
     )
     const isStopped = record.outcome === 'interrupted' && !signal.aborted
@@ -154,14 +196,15 @@ class Attempts {
 
   private async runWithRetries(): Promise<CaseRecord> {
     const { one } = this
-    const { executor, timeBudget, printLine, folder, signal } = this.running
+    const { timeBudget, printLine, folder, signal } = this.running
     if (!isQuick(one.run.backend)) printLine(`starts     ${one.name}`)
     const retried: string[] = []
-    let tookMs = 0
+    let tookMs = this.exact?.tookMs ?? 0
     let ended: CaseOutcome
     for (;;) {
       const begun = monotonicMs()
-      ended = await runCase(one, this.known, { executor, printLine, signal: this.ending })
+      ended = await runCase(one, this.known, this.checking, this.exact)
+      this.exact = undefined
       const { result } = ended
       tookMs += isSearch(one) ? monotonicMs() - begun : result.tookMs
       if (!this.mayRetry(result, retried.length)) break
@@ -189,6 +232,6 @@ class Attempts {
   private mayRetry({ verdict }: RunResult, retries: number): boolean {
     const { config, timeBudget } = this.running
     if (verdict.outcome !== 'error' || !isInfrastructureFailure(verdict.reasons[0]!)) return false
-    return retries < config.retries && !this.ending.aborted && timeBudget.fits(this.one)
+    return retries < config.retries && !this.checking.signal.aborted && timeBudget.fits(this.one)
   }
 }

@@ -1,22 +1,11 @@
 import { expect, test } from 'vitest'
 import { testExcuse } from '../../../checkers/testing/excuses.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
-import { planRun } from '../../run/plan.ts'
-import { drawRun } from '../hunt/draw.ts'
 import { applyExcuse } from '../loop/search.ts'
 import { findViolation } from '../minimize/violation.ts'
-import { CALL, type Code, describeFaults, hunt, openWorker, target } from '../testing/worker.ts'
+import { type Code, describeFaults, findAt, openWorker } from '../testing/worker.ts'
 import { type CheckOptions, checkFinding, type PlannedFinding } from './check.ts'
 import { executeExactPlan, KnownFindings } from './known.ts'
-
-const findAt = (request: string, more = {}): PlannedFinding => {
-  const episodes = [
-    { at: 0.05, for: 0.1, fault: 'request:lose-answer', plan: { from: 'worker', to: 'postgres', request, ...more } },
-  ]
-  const schedule = { episodes, calls: [CALL] }
-  const run = planRun({ ...drawRun(hunt, 1, target.catalog), timeLimitS: 1, schedule }, target.catalog)
-  return { run, target, episodes, rule: { checker: 'once', type: 'duplicated' }, measured: { violations: 4, runs: 4 } }
-}
 
 const requests = ['CHARGE', 'FEE', 'UPDATE']
 

@@ -16,7 +16,6 @@ import { pluralize } from '../../../results/report/text.ts'
 import { backends } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
-import type { Fault } from '../../plugin/fault.ts'
 import { faultNames, readRequestPlan } from '../../run/schedule/built-in.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
 import type { Hunt } from '../hunt/draw.ts'
@@ -26,16 +25,19 @@ import { createChooser } from '../hunt/strategies.ts'
 import { countPlaces, describeOpenLevel, measureSweep, type SweepCoverage } from '../loop/levels.ts'
 import { type RunChooser, Search, type SearchOptions } from '../loop/search.ts'
 import { countSuspicions, findSuspicion } from '../loop/suspicions.ts'
+import type { FindingMemory } from '../memory/fixed.ts'
 import { hasValidSchedule } from '../minimize/valid-schedule.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { choosePolicy } from '../policy/choose.ts'
 import type { Task } from '../sweep/agenda.ts'
 import { WATCH_S } from '../sweep/explorer.ts'
 import { ORDER } from '../sweep/orders.ts'
+import { hasSurvived, type SurvivedCases } from '../sweep/survived.ts'
 import { Sweep } from '../sweep/sweep.ts'
 import { type BrokenRule, isSameRule } from './causes.ts'
 import { chooseVariants, countVariantsNeeded, toChosenRun, weighEvidence } from './evidence.ts'
-import { aimAnew, dependsOnTimeOfDay, listRelatives, mayMissRequest } from './relatives.ts'
+import { whyNoProof, whyNoSearch } from './provable.ts'
+import { aimAnew, listRelatives, mayMissRequest } from './relatives.ts'
 import { age, countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
 
 /** A finding, planned for the present code. */
@@ -56,6 +58,9 @@ export interface PlannedFinding {
 
 export interface CheckOptions extends Pick<SearchOptions, 'executor' | 'excuse' | 'printLine' | 'signal'> {
   readonly budgetMs?: number | undefined
+  readonly memory?: Pick<FindingMemory, 'read' | 'write'>
+  /** What the hunts of this job have covered. */
+  readonly hunted?: readonly SurvivedCases[]
 }
 
 export interface FindingCheck {
@@ -72,7 +77,6 @@ export interface FindingCheck {
   readonly lacksEvidence?: true
 }
 
-const MAX_CALLS = 10
 const HUNT_RUNS = 40
 const PROGRESS_MS = 5000
 /** The search holds a request for at most 40 s. These factors outlast longer timeouts, too. */
@@ -93,29 +97,6 @@ export const describeViolation = (result: RunResult): string => {
   return `${describeResult(result)}: ${result.verdict.anomalies[0]?.type} with ${[...new Set(faults)].join(', ') || 'no fault'}`
 }
 
-const whyNoSearch = ({ run, target }: PlannedFinding): string | undefined => {
-  const { calls } = run.schedule
-  if (!backends[run.backend].recordsEvents) return `no search can end in ${backends[run.backend].label}`
-  const { whyNoSweep } = choosePolicy(run, target.catalog)
-  if (whyNoSweep) return whyNoSweep
-  if (calls === undefined || calls.length > MAX_CALLS) return `it is not minimized to ${MAX_CALLS} calls`
-  return isRigid(run, target.catalog) ? 'its calls cannot be varied' : undefined
-}
-
-/** Says why no search of single faults could show that this finding is fixed. Undefined if one can. */
-export const whyNoProof = (finding: PlannedFinding): string | undefined => {
-  const { run, episodes, target } = finding
-  const isSearched = (fault: Fault | undefined) => fault?.listPoints ?? fault?.effects?.slows
-  const other = episodes.find(({ fault }) => !isSearched(target.catalog.faults.get(fault)))
-  const reasons = [
-    whyNoSearch(finding),
-    other && `the fault ${other.fault} can act at any instant`,
-    (episodes.length > 1 || readRequestPlan(episodes[0]?.plan).times !== undefined) && 'it needs several faults',
-    dependsOnTimeOfDay(run) && 'it depends on the time of day',
-  ]
-  return reasons.find((reason) => typeof reason === 'string')
-}
-
 /** @param exact the result of `finding.run` */
 export const checkFinding = async (
   finding: PlannedFinding,
@@ -130,7 +111,10 @@ export const checkFinding = async (
     return { ...alone, state: 'other', violation }
   const hasFailed = listErrorReasons(exact.verdict).some(({ code }) => code !== 'fault-failed')
   if (hasFailed || outcome === 'interrupted' || reasons.some(isSuspicious)) return { ...alone, state: 'unknown' }
-  return new FindingSearch(finding, exact, options).run()
+  const earlier = options.memory?.read(finding, exact)
+  if (earlier === undefined) return new FindingSearch(finding, exact, options).run()
+  options.printLine(`the exact plan does not show ${finding.rule.type}, and this build has been searched before`)
+  return { ...alone, reasons: [], ...weighEvidence(finding, exact, earlier) }
 }
 
 class FindingSearch {
@@ -140,6 +124,8 @@ class FindingSearch {
   private found: RunResult | undefined
   /** What has been searched, as phrases. */
   private readonly covered: string[] = []
+  /** The cases that a hunt has covered in place of this search. */
+  private readonly inherited = new Set<string>()
   private readonly reasons: Reason[] = []
   /** Why the search does not prove a fix. */
   private doubt: string | undefined
@@ -258,10 +244,15 @@ class FindingSearch {
   }
 
   /** Each call gets each fault. Background work, first uses and the finding's own timing get only its own fault. */
-  private weigh({ level, kind, episodes }: Task): number | undefined {
+  private weigh({ level, kind, episodes, identity }: Task): number | undefined {
     if (level === 3) return this.failsHandling(episodes) ? RANK_OF_OTHER_FAULTS : undefined
     if (kind === 'probe' || this.finding.episodes.some(({ fault }) => fault === episodes[0]!.fault)) return 0
-    return kind === 'aside' ? undefined : RANK_OF_OTHER_FAULTS
+    if (kind === 'aside') return undefined
+    // A finding without a fault has no own cases, so all of them stay.
+    const mayInherit = identity && this.finding.episodes.length > 0
+    if (!mayInherit || !hasSurvived(this.options.hunted ?? [], this.exact.build, identity)) return RANK_OF_OTHER_FAULTS
+    this.inherited.add(identity.key)
+    return undefined
   }
 
   /**
@@ -290,6 +281,7 @@ class FindingSearch {
     const open = levels.slice(0, 2).reduce((sum, { undecided }) => sum + undecided, 0)
     const calls = [...scope.calls, ...scope.otherCalls].join(', ')
     this.covered.push(`${pluralize(done, 'single fault')} on ${calls} (${faulted.map(countPlaces).join(', ')})`)
+    if (this.inherited.size > 0) this.covered.push(`${this.inherited.size} more in a hunt of this build`)
     if (open > done) this.reasons.push({ code: 'too-few-verdicts', message: 'most of its faults have no verdict' })
     if (open > 0) this.doubt ??= `${pluralize(open, 'fault')} missed their place or had no verdict`
     if (scope.otherCalls.length > 0) this.doubt ??= `${scope.otherCalls.join(', ')} never succeeded`
@@ -380,7 +372,8 @@ class FindingSearch {
     const covered = this.covered.join(', and ')
     const first = findSuspicion(reasons) ?? reasons[0]
     if (first) return { ...common, state: 'unknown', says: `cannot tell whether it is fixed: ${first.message}` }
-    if (doubt === undefined) return { ...common, state: 'fixed', says: `fixed: the code survives all ${covered}` }
-    return { ...common, ...weighEvidence(finding, exact, { covered, doubt, lack: this.lack }) }
+    const absence = { covered, doubt, lack: this.lack }
+    if (!this.options.signal.aborted) this.options.memory?.write(finding, exact, absence)
+    return { ...common, ...weighEvidence(finding, exact, absence) }
   }
 }

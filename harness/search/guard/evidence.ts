@@ -10,6 +10,7 @@
  */
 import type { ExcuseName } from '../../../checkers/core/excuses.ts'
 import type { FindingPlan } from '../../../results/contracts/finding.ts'
+import type { Absence } from '../../../results/contracts/hunt-memory.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
 import { countRunsNeeded, type ViolationCount } from '../../../results/sequential-test.ts'
@@ -130,21 +131,13 @@ export const chooseVariants = (
   }
 }
 
-interface Absence {
-  /** What has been searched. */
-  readonly covered: string
-  /** Why that proves no fix. */
-  readonly doubt: string
-  /** Why it is no evidence either. */
-  readonly lack: string | undefined
-}
-
-/** The result of a check that has tested the finding, and has neither seen a violation nor proven a fix. */
+/** The result of a check that has tested the finding, and has seen no violation. */
 export const weighEvidence = (
   { measured, acceptNotSeen }: { [Name in 'measured' | 'acceptNotSeen']?: FindingPlan[Name] | undefined },
   exact: RunResult,
   { covered, doubt, lack }: Absence,
 ) => {
+  if (doubt === undefined) return { state: 'fixed', says: `fixed: the code survives all ${covered}` } as const
   const pass = (says: string, name: ExcuseName, detail: string) => {
     const verdict = withExcuses(exact.verdict, [{ name, count: 1, detail }])
     return { state: 'gone', says, result: { ...exact, verdict } } as const

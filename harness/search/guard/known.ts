@@ -24,7 +24,10 @@ import { compareReduced, isReducible } from './reduced.ts'
 import { contradicts, describeCause, hasActions, listFaultKinds } from './symptoms.ts'
 
 export const executeExactPlan = ({ run }: PlannedFinding, { executor, signal }: CheckOptions): Promise<RunResult> =>
-  executor.run({ ...makeSearchJob(run), keep: 'unless-valid', startsAnew: true, command: run.command }, signal)
+  executor.run(
+    { ...makeSearchJob(run), keep: 'unless-valid', startsAnew: true, identifiesBuild: true, command: run.command },
+    signal,
+  )
 
 /** Whether the finding had such an anomaly when it was marked. */
 const isAnomalyOf = (finding: PlannedFinding, violation: Violation, anomaly: FoundAnomaly): boolean => {

@@ -151,6 +151,7 @@ export const createChooser = (
     },
     isBelowLeast: () => least.isOpen,
     listCases: () => sweep.agenda.listCases(),
+    listSurvived: () => sweep.agenda.listSurvived(),
     summarize() {
       const covered = measureSweep(sweep, samples.lacksSamples)
       return {

@@ -28,6 +28,7 @@ import type { LeastCoverage } from '../hunt/least.ts'
 import type { ChosenRun, StrategyAccount } from '../hunt/scheduler.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import type { MapCase } from '../sweep/agenda.ts'
+import type { CaseIdentity } from '../sweep/survived.ts'
 import { ExcusedRuns } from './excused-runs.ts'
 import type { SweepCoverage } from './levels.ts'
 import { describeFailedConfirmation, describeSuspicion, type Suspicion, toReason, toSuspicion } from './suspicions.ts'
@@ -44,6 +45,7 @@ export interface RunChooser {
   summarize(): SearchSummary
   /** The cases of its systematic search. */
   listCases?(): readonly MapCase[]
+  listSurvived?(): readonly CaseIdentity[]
 }
 
 export interface SearchSummary {

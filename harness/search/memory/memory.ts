@@ -52,6 +52,8 @@ const showsProblem = ({ verdict: { outcome, reasons } }: RunResult): boolean =>
 
 export class HuntMemory {
   earlier: readonly EarlierRun[] = []
+  /** As in the result of a run. */
+  build: string | undefined
   /** Those of the runs that have identified the build. */
   readonly costs: RunResult['cost'][] = []
   private readonly folder: string
@@ -144,6 +146,7 @@ export class HuntMemory {
     const { run } = this.createChooser(order, startDate).next()
     const { build, cost, recording } = await executor.run({ ...toBranchJob(run, true), identifiesBuild: true }, signal)
     this.costs.push(cost)
+    this.build = build
     // The recording also reveals most changes in files that the digest of the build does not know.
     const settings = JSON.stringify([identifyBuild(), hunt, shard, excuses, recording])
     return { build: build && computeDigest(build, settings), startDate: run.startDate }

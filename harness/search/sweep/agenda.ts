@@ -5,6 +5,7 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import { findLeast } from '../hunt/find-least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
+import type { CaseIdentity } from './survived.ts'
 
 /** The levels with faults at recorded places. Level 0 comes before them (`breadth.ts`). */
 export const LEVELS = [1, 2, 3] as const
@@ -46,6 +47,7 @@ export interface Task {
   readonly episodes: readonly PlannedEpisode[]
   /** Whether another fault has led to its place. */
   readonly isSecond?: boolean
+  readonly identity?: CaseIdentity | undefined
   /** Whether it can share a run with others. */
   readonly isPacked?: boolean
   /** A `probe` adds no fault. An `aside` is a fault in background work, in the whole sample or in a first use. */
@@ -150,6 +152,10 @@ export class SweepQueue {
       const { row = goal.place, column = goal.way ?? 'fault' } = goal.label ?? {}
       return { unit: goal.unit, row, column, isSecond, mark: this.mark(task), attempt: this.attempts.get(task) }
     })
+  }
+
+  listSurvived(): readonly CaseIdentity[] {
+    return [...this.tasks.values()].flatMap((task) => (this.mark(task) === 'survived' && task.identity) || [])
   }
 
   private mark(task: Task): Mark {

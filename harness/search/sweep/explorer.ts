@@ -35,8 +35,17 @@ import { holdUnderLoad, listRestartRaces, listRivalCallRaces, withFollowers } fr
 import { Packer } from './packs.ts'
 import { PENALTY, STEP } from './ranks.ts'
 import type { FaultCase, NamedFaultPoint, Script } from './script.ts'
-import { findEndOfFaults, isLastCallUnsent, toEpisode, toSchedule, toScript } from './script.ts'
-import { endAtFault, readAfterKill, writeAfterRecovery } from './stores.ts'
+import {
+  findEndOfFaults,
+  hasTakenEffect,
+  isImpossible,
+  isLastCallUnsent,
+  toEpisode,
+  toSchedule,
+  toScript,
+} from './script.ts'
+import { callAfterKill, endAtFault, writeAfterRecovery } from './stores.ts'
+import { identifyCase } from './survived.ts'
 import { withTwins } from './twins.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
@@ -275,7 +284,7 @@ export class Explorer {
     if (!isCrashState || probe.level !== 1 || !this.options.faults.includes(faultNames.powerFailure)) return
     const { operationTimeoutMs: timeoutMs } = this.options.sample
     this.addCase(writeAfterRecovery(faulted, this.reserve, timeoutMs), place)
-    for (const read of readAfterKill(faulted, timeoutMs)) this.addCase(read, place)
+    for (const called of callAfterKill(faulted, timeoutMs)) this.addCase(called, place)
   }
 
   /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
@@ -318,7 +327,7 @@ export class Explorer {
     const learn = (result: RunResult): void => {
       agenda.noteResult(task, result)
       if (isImpossible(script, result)) agenda.finish(task, false)
-      if (countEffects(result) < script.episodes.length || isLastCallUnsent(script, result.recording)) return
+      if (!hasTakenEffect(script, result) || isLastCallUnsent(script, result.recording)) return
       agenda.finish(task)
       if (result.recording && result.verdict.outcome === 'valid') onValid(result.recording)
     }
@@ -344,6 +353,7 @@ export class Explorer {
         ...(isPacked && level === 3 && this.restarts(script) ? [['restart', STEP.restart] as const] : []),
       ],
       goal,
+      identity: identifyCase(this.options.sample, probe.set, faulted),
       isPacked,
       episodes: script.episodes,
       isSecond: probe.script.episodes.length > 0,
@@ -387,13 +397,3 @@ export class Explorer {
 /** Two episodes of one fault cannot overlap. */
 const overlapsOwnFault = (point: NamedFaultPoint, { episodes }: Script): boolean =>
   episodes.some(({ fault, at = 0, for: length }) => fault === point.fault && isBefore(point.at, at + length))
-
-/** How many episodes have taken effect. Those of a run without a verdict do not count. */
-const countEffects = ({ verdict, activity }: RunResult): number =>
-  verdict.valid === 'unknown' ? 0 : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
-
-/** The fault has met its request, and cannot act on it. An answer without a body cannot be cut, for example. */
-const isImpossible = ({ episodes }: Script, { recording, verdict }: RunResult): boolean =>
-  episodes.length === 1 &&
-  verdict.reasons.map(({ code }) => code).join() === 'fault-without-effect' &&
-  recording?.events.some(({ type }) => type === 'trap') === true

@@ -5,6 +5,7 @@ import {
   type Schedule,
   toPlannedCall,
 } from '../../../results/contracts/schedule.ts'
+import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CoverageGoal } from './agenda.ts'
@@ -73,6 +74,17 @@ export const isLastCallUnsent = ({ calls, isBusy }: Script, recording: Recording
   const last = recording?.calls[calls.length - 1]
   return !isBusy && last?.outcome === 'fail' && last.endS === last.at
 }
+
+/** Whether all episodes have taken effect. Those of a run without a verdict do not count. */
+export const hasTakenEffect = ({ episodes }: Script, { verdict, activity }: RunResult): boolean =>
+  verdict.valid !== 'unknown' &&
+  Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0) >= episodes.length
+
+/** The fault has met its request, and cannot act on it. An answer without a body cannot be cut, for example. */
+export const isImpossible = ({ episodes }: Script, { recording, verdict }: RunResult): boolean =>
+  episodes.length === 1 &&
+  verdict.reasons.map(({ code }) => code).join() === 'fault-without-effect' &&
+  recording?.events.some(({ type }) => type === 'trap') === true
 
 /** @param endS faults can act until then. Later calls of the script are left out */
 export const toSchedule = (script: Script, endS: number): { schedule: Schedule; timeLimitS: number } => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { PlannedCall } from '../../../results/contracts/schedule.ts'
 import type { FaultCase } from './script.ts'
-import { readAfterKill, writeAfterRecovery } from './stores.ts'
+import { callAfterKill, writeAfterRecovery } from './stores.ts'
 
 const toCall = (f: string, value: PlannedCall['value']): PlannedCall => ({ at: 0, thread: 0, f, value })
 
@@ -32,7 +32,7 @@ test('after a kill, the keys of the last writes are read before the power fails'
     const plan = { call: 'sync-end', losesUnsynced: true, keeps: { n0: kept } }
     const calls = [{ ...toCall('write', 1), key: 7 }, toCall('read', null), toCall('txn', [['append', 8, 1]])]
     const script = { calls, after: [], episodes: [{ at: 1, for: 0.1, fault: 'syscall:crash', plan }], fromS: 1 }
-    return readAfterKill({ goal: { unit: 'crash state', place: 'a sync' }, script, rank: 0 }, 1000)
+    return callAfterKill({ goal: { unit: 'crash state', place: 'a sync' }, script, rank: 0 }, 1000)
   }
   expect(planReads('none')).toEqual([])
   const { calls, episodes } = planReads('all')[0]!.script

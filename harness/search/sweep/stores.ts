@@ -41,6 +41,12 @@ const listReadsOfLastWrites = (calls: readonly PlannedCall[]): readonly PlannedC
   return reads.slice(-READS_AFTER_KILL)
 }
 
+/** The last write once more. A transaction cannot be repeated, because its checker needs unique values. */
+const listRetry = (calls: readonly PlannedCall[]): readonly PlannedCall[] => {
+  const last = calls.findLast(({ f }) => f !== 'read')
+  return last && last.f !== 'txn' ? listBlindWrites([last]) : []
+}
+
 /** Adds calls after the recovery, and then cuts the power. */
 const thenCutPower = (script: Script, later: readonly PlannedCall[], timeoutMs: number): Script => {
   // The clients whose calls were cut off must be free again.
@@ -67,13 +73,18 @@ export const writeAfterRecovery = ({ goal, script }: FaultCase, reserve: readonl
 }
 
 /**
- * Reads between a kill and a power failure. A recovery that does not sync its log shows a write that can still be lost.
+ * Makes calls between a kill and a power failure. If the recovery does not sync its log, a read shows a write that can
+ * still be lost. And a retry of that write may be acknowledged without a sync, because it seems to change nothing.
  * Returns nothing for a crash state that no kill leaves.
  */
-export const readAfterKill = ({ goal, script }: FaultCase, timeoutMs: number): readonly FaultCase[] => {
+export const callAfterKill = ({ goal, script }: FaultCase, timeoutMs: number): readonly FaultCase[] => {
   const kill = toKill(script.episodes.at(-1)!)
-  const reads = listReadsOfLastWrites(script.calls)
-  if (kill === undefined || reads.length === 0) return []
-  const read = thenCutPower({ ...script, episodes: script.episodes.with(-1, kill) }, reads, timeoutMs)
-  return [{ goal: { ...goal, unit: 'recovered state', way: 'with reads and a power failure' }, script: read, rank: 0 }]
+  if (kill === undefined) return []
+  const killed = { ...script, episodes: script.episodes.with(-1, kill) }
+  const ways = { reads: listReadsOfLastWrites(script.calls), 'a retry': listRetry(script.calls) }
+  return Object.entries(ways).flatMap(([what, calls]) => {
+    const way = `with ${what} and a power failure`
+    const after = thenCutPower(killed, calls, timeoutMs)
+    return calls.length > 0 ? { goal: { ...goal, unit: 'recovered state', way }, script: after, rank: 0 } : []
+  })
 }

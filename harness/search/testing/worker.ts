@@ -7,10 +7,11 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
 import type { Recording } from '../../plugin/recording.ts'
 import type { Plan } from '../../plugin/workload.ts'
+import { planRun } from '../../run/plan.ts'
 import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { loadSystem } from '../../targets/resolve.ts'
-import type { CheckOptions } from '../guard/check.ts'
-import type { Hunt } from '../hunt/draw.ts'
+import type { CheckOptions, PlannedFinding } from '../guard/check.ts'
+import { drawRun, type Hunt } from '../hunt/draw.ts'
 
 export const target = await loadSystem({ system: 'dbos' })
 
@@ -34,6 +35,16 @@ export const hunt: Hunt = {
 }
 
 export const CALL = { f: 'start', key: 0, value: { stages: ['step'] }, thread: 0, at: 0.1 }
+
+/** A finding whose call is repeated after a lost answer to this request. */
+export const findAt = (request: string, more = {}): PlannedFinding => {
+  const episodes = [
+    { at: 0.05, for: 0.1, fault: 'request:lose-answer', plan: { from: 'worker', to: 'postgres', request, ...more } },
+  ]
+  const schedule = { episodes, calls: [CALL] }
+  const run = planRun({ ...drawRun(hunt, 1, target.catalog), timeLimitS: 1, schedule }, target.catalog)
+  return { run, target, episodes, rule: { checker: 'once', type: 'duplicated' }, measured: { violations: 4, runs: 4 } }
+}
 
 export const describeFaults = ({ schedule }: Pick<RunRecord, 'schedule'>): string =>
   schedule.episodes.map(({ fault, plan }) => `${fault} ${readRequestPlan(plan).request}`).join(' + ')
