@@ -99,7 +99,9 @@ const hunt = async (bug: string, more: string) => {
   const words = `${SCHISM} hunt --backend virtual-time --jobs 1 --shrink-runs 0 --recovery-timeout 12s --json ${more}`
   const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
   expect(stdout, all).not.toBe('')
-  return JSON.parse(stdout)
+  const hunted = JSON.parse(stdout)
+  expect(hunted.outcome, JSON.stringify(hunted.reasons)).not.toBe('error')
+  return hunted
 }
 
 const MISTAKES = [
