@@ -112,7 +112,8 @@ export const catalogBugs: readonly Bug[] = [
     anomaly: /^nonlinearizable: .*did compare-and-set (\S+) to .*did compare-and-set \1 to /,
   }),
   defineBug('postgres-merge-lost-update', 'storage', 'postgres 15.17', POSTGRES, {
-    anomaly: LOST_UPDATE,
+    // If the other transaction has deleted the row, the MERGE inserts a second one beside that of its snapshot.
+    anomaly: new RegExp(`${LOST_UPDATE.source}|^malformed-answer: .*at most one row for a key`),
     options: [/^(writes=merge|sql=generated)$/, /^isolation=(repeatable-read|serializable)$/],
   }),
   defineBug('tarantool-dirty-read', 'replicated', 'tarantool 2.6.0', TARANTOOL, {
