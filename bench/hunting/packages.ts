@@ -65,12 +65,12 @@ const reports: Readonly<Record<string, Report>> = {
   },
   'multer-abort': {
     install: npm,
-    versions: ['multer', '2.1.1', '2.2.0'],
+    versions: ['multer', '2.1.1', '2.5.0'],
     others: { express: '5.1.0' },
   },
   'node-redis-slices': {
     install: npm,
-    versions: ['@redis/client', '5.8.3', '5.9.0'],
+    versions: ['@redis/client', '5.8.3', '5.12.5'],
   },
   'pq-partial-row': { install: go, versions: ['github.com/lib/pq', '1.12.1', '1.12.2'] },
   'psycopg-pool-cancel': {
