@@ -26,7 +26,7 @@ export const faultNames = {
 
 type Latency = {
   /** `with: 'all'` adds the links of the clients. */
-  readonly links: { readonly of: 'all'; readonly with?: 'all' }
+  readonly links: { readonly of: Targets; readonly with?: 'all'; readonly way?: 'in' }
   readonly ms: number
   readonly jitterMs: number
   readonly distribution?: 'uniform'

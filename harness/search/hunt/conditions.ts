@@ -4,7 +4,7 @@ import type { RunRecord } from '../../../results/contracts/run.ts'
 import { random } from '../../base/random.ts'
 import { builtIn, type PlannedFault } from '../../run/schedule/built-in.ts'
 import { retarget } from '../../run/schedule/targets.ts'
-import { buildTopology } from '../../run/schedule/topology.ts'
+import { buildTopology, listReplicas } from '../../run/schedule/topology.ts'
 import type { Knowledge } from './knowledge.ts'
 
 /** Returns the changes to a run without faults, or undefined if this hunt cannot have the condition. */
@@ -19,6 +19,21 @@ const withFault = ({ timeLimitS, schedule }: RunRecord, knowledge: Knowledge, pl
 
 const keepMembers = ({ members }: RunRecord, test: (node: string) => boolean | undefined): readonly string[] =>
   members.map(({ name }) => name).filter(test)
+
+/**
+ * One replica hears the others late, while its clients stay near. If their links were slow too, no read could overtake
+ * the replication.
+ */
+const laggingReplica: Condition = (run, knowledge) => {
+  const { seeksFailovers, keepsSpeed } = knowledge.policy
+  const replicas = listReplicas(run.members)
+  if (!seeksFailovers || keepsSpeed || replicas.length < 2) return undefined
+  return withFault(
+    run,
+    knowledge,
+    builtIn.slowLinks({ links: { of: replicas.slice(-1), way: 'in' }, ms: 50, jitterMs: 0 }),
+  )
+}
 
 /** Calls take almost no virtual time, so they seldom overlap on fast links. */
 const slowLinks: Condition = (run, knowledge) => {
@@ -57,6 +72,7 @@ const midnight: Condition = ({ startDate, timeLimitS }, { startS }) => {
 }
 
 export const conditions: Readonly<Record<string, Condition>> = {
+  laggingReplica,
   slowLinks,
   slowDisks,
   midnight,

@@ -73,7 +73,7 @@ export class ConfigurationSampler {
     const isPlain = policy.mayBeStateless === true && threadedNodes.size + syncingNodes.size === 0
     this.isExhausted ||= isPlain && this.wanted.length === 0
     if (isPlain && this.wanted.length === 0) return 'the program has neither threads nor files'
-    // On fast links, replicas hardly ever differ. So the main workload gets slow ones before the others get a sample.
+    // On fast links, replicas hardly ever differ. So one lags in the main workload, before the others get a sample.
     const isSlowRunDue = policy.seeksFailovers && this.variety.workloads.length > 1 && this.planned.size === 1
     const isFirst = this.wanted.length > 0 && !isSlowRunDue
     this.runningSamples += Number(isFirst)
