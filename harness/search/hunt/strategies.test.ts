@@ -139,6 +139,14 @@ test.each([
   expect([second!.options.compact, third!.options.compact === '7']).toEqual([compact, false])
 })
 
+test('the first short run of replicas lets one of them lag, and leaves the links of the clients fast', () => {
+  const findLinks = (nodes: number) =>
+    chooseShortRuns({ nodes }, 12).flatMap(({ schedule }) => schedule.episodes.map(({ plan }) => Object(plan).links))
+  const everywhere = { of: 'all', with: 'all' }
+  expect(findLinks(3)[0]).toEqual({ of: ['n3'], way: 'in' })
+  expect(findLinks(1)[0]).toEqual(everywhere)
+})
+
 test('short runs slow the disks that were synced, pause the threads that were seen, and cross midnight', () => {
   const runs = chooseShortRuns({ startDate: '2030-01-01' }, 30, {
     activity: { operations: 9 },
