@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type Bug, countSeeds, explainAny, proveByTest, type Subject } from './bug.ts'
 import { cargo, go, type Installer, maven, npm, pip } from './installers.ts'
 
-interface Report extends Pick<Bug, 'missingFault'> {
+interface Report extends Partial<Pick<Bug, 'missingFault' | 'explains'>> {
   readonly install: Installer
   readonly versions: readonly [name: string, affected: string, fixed: string]
   /** The other packages of the program, with their versions. */
@@ -71,6 +71,8 @@ const reports: Readonly<Record<string, Report>> = {
   'node-redis-slices': {
     install: npm,
     versions: ['@redis/client', '5.8.3', '5.12.5'],
+    // This version also stays silent after a reset during its handshake.
+    explains: ({ anomalies }) => anomalies.some(({ type }) => type !== 'no-progress'),
   },
   'pq-partial-row': { install: go, versions: ['github.com/lib/pq', '1.12.1', '1.12.2'] },
   'psycopg-pool-cancel': {
