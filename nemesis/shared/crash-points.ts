@@ -85,7 +85,7 @@ const isFirstWrite = (run: RecordedRun, moment: Moment): boolean => {
   return moment.type === 'sync' && at - (first?.at ?? at) <= BURST_S
 }
 
-/** Whether the node has sent something between a change of a file and the end of its sync, perhaps an acknowledgement. */
+/** Whether the node has sent something between a change and the end of its sync, perhaps an acknowledgement. */
 const hasSentBeforeSync = (moment: Moment): boolean =>
   moment.type === 'sync' && moment.changes.some(({ file, precedesSend }) => precedesSend && file === moment.file)
 

@@ -12,7 +12,7 @@ import { backends, estimateMs } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { formatFaults, type RunRequest } from '../../run/request.ts'
-import type { PlannedFinding } from '../../search/guard/check.ts'
+import type { PlannedFinding } from '../../search/guard/plan.ts'
 import type { SingleHuntRequest } from '../hunt-request.ts'
 import type { CiConfig } from './config.ts'
 

@@ -16,8 +16,9 @@ import { describeResult, type Executor } from '../../executor/executor.ts'
 import type { Job } from '../../executor/job.ts'
 import { measureReproduction, reproduces, withSeeds } from '../../executor/reproduction.ts'
 import type { System } from '../../plugin/system.ts'
-import { breaksRule, type CheckOptions, checkFinding, type PlannedFinding } from '../guard/check.ts'
+import { breaksRule, type CheckOptions, checkFinding } from '../guard/check.ts'
 import { executeExactPlan } from '../guard/known.ts'
+import type { PlannedFinding } from '../guard/plan.ts'
 import type { BisectOptions } from './bisect.ts'
 
 /**

@@ -4,8 +4,9 @@ import type { RunRecord } from '../../../results/contracts/run.ts'
 import { applyExcuse } from '../loop/search.ts'
 import { findViolation } from '../minimize/violation.ts'
 import { type Code, describeFaults, findAt, openWorker } from '../testing/worker.ts'
-import { type CheckOptions, checkFinding, type PlannedFinding } from './check.ts'
+import { type CheckOptions, checkFinding } from './check.ts'
 import { executeExactPlan, KnownFindings } from './known.ts'
+import type { PlannedFinding } from './plan.ts'
 
 const requests = ['CHARGE', 'FEE', 'UPDATE']
 

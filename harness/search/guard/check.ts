@@ -6,9 +6,7 @@
  * request, each way to fail, each order. Only a search that ends clean earns the word "fixed". Where none can end,
  * variants of the plan (`evidence.ts`) and a short hunt must give evidence instead, or the result is unknown.
  */
-
-import type { Cause } from '../../../checkers/core/cause.ts'
-import type { FindingPlan, FindingState } from '../../../results/contracts/finding.ts'
+import type { FindingState } from '../../../results/contracts/finding.ts'
 import { isSuspicious, listErrorReasons, type Reason } from '../../../results/contracts/outcome.ts'
 import type { RunRecord } from '../../../results/contracts/run.ts'
 import type { PlannedEpisode } from '../../../results/contracts/schedule.ts'
@@ -17,7 +15,6 @@ import { backends } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { faultNames, readRequestPlan } from '../../run/schedule/built-in.ts'
-import type { ResolvedSystem } from '../../targets/resolve.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { Knowledge } from '../hunt/knowledge.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
@@ -34,27 +31,12 @@ import { WATCH_S } from '../sweep/explorer.ts'
 import { ORDER } from '../sweep/orders.ts'
 import { hasSurvived, type SurvivedCases } from '../sweep/survived.ts'
 import { Sweep } from '../sweep/sweep.ts'
-import { type BrokenRule, isSameRule } from './causes.ts'
+import { isSameRule } from './causes.ts'
 import { chooseVariants, countVariantsNeeded, toChosenRun, weighEvidence } from './evidence.ts'
+import type { PlannedFinding } from './plan.ts'
 import { whyNoProof, whyNoSearch } from './provable.ts'
 import { aimAnew, listRelatives, mayMissRequest } from './relatives.ts'
 import { age, countLeastVariants, isRace, isRigid, listCallSets, listOverlaps, stretch, toHunt } from './variants.ts'
-
-/** A finding, planned for the present code. */
-export interface PlannedFinding {
-  readonly run: RunRecord
-  readonly target: ResolvedSystem
-  /** A known bug names no checker. */
-  readonly rule: Partial<BrokenRule> & Pick<BrokenRule, 'type'>
-  readonly cause?: Cause | undefined
-  /** The types of the other anomalies that its run had. */
-  readonly others?: readonly string[] | undefined
-  /** Those of the finding. `run` lacks them if they name a node that no longer exists. */
-  readonly episodes: readonly PlannedEpisode[]
-  readonly hunted?: FindingPlan['hunted'] | undefined
-  readonly measured?: FindingPlan['measured'] | undefined
-  readonly acceptNotSeen?: string | undefined
-}
 
 export interface CheckOptions extends Pick<SearchOptions, 'executor' | 'excuse' | 'printLine' | 'signal'> {
   readonly budgetMs?: number | undefined

@@ -9,9 +9,10 @@ import { loadSystem } from '../../targets/resolve.ts'
 import { drawRun } from '../hunt/draw.ts'
 import { findViolation } from '../minimize/violation.ts'
 import { CALL, describeFaults, hunt, openWorker, target } from '../testing/worker.ts'
-import { type CheckOptions, checkFinding, type FindingCheck, type PlannedFinding } from './check.ts'
+import { type CheckOptions, checkFinding, type FindingCheck } from './check.ts'
 import { countVariantsNeeded, measureVariants } from './evidence.ts'
 import { executeExactPlan } from './known.ts'
+import type { PlannedFinding } from './plan.ts'
 import { listRelatives } from './relatives.ts'
 
 const { catalog } = target

@@ -11,15 +11,9 @@ import { makeSearchJob } from '../../executor/job.ts'
 import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { keepAnomalies, type Violation } from '../minimize/violation.ts'
 import { Causes, isSameRule, type Likeness } from './causes.ts'
-import {
-  breaksRule,
-  type CheckOptions,
-  checkFinding,
-  describeViolation,
-  type FindingCheck,
-  type PlannedFinding,
-} from './check.ts'
+import { breaksRule, type CheckOptions, checkFinding, describeViolation, type FindingCheck } from './check.ts'
 import { isSmall } from './disturbance.ts'
+import type { PlannedFinding } from './plan.ts'
 import { compareReduced, isReducible } from './reduced.ts'
 import { contradicts, describeCause, hasActions, listFaultKinds } from './symptoms.ts'
 

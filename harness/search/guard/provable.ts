@@ -3,7 +3,7 @@ import { backends } from '../../backends/index.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { choosePolicy } from '../policy/choose.ts'
-import type { PlannedFinding } from './check.ts'
+import type { PlannedFinding } from './plan.ts'
 import { dependsOnTimeOfDay } from './relatives.ts'
 import { isRigid } from './variants.ts'
 

@@ -14,7 +14,7 @@ import { computeDigest } from '../../base/digest.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { identifyBuild } from '../../executor/queue/inputs.ts'
-import type { PlannedFinding } from '../guard/check.ts'
+import type { PlannedFinding } from '../guard/plan.ts'
 
 /** Covers all that a search reads of a finding. */
 export const digestFinding = ({ run, rule, cause, others, episodes, hunted, measured }: PlannedFinding): string =>

@@ -26,7 +26,7 @@ import {
 } from '../../run/request.ts'
 import { type CodeSpec, hasTrustedVariables, listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
 import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
-import type { PlannedFinding } from '../guard/check.ts'
+import type { PlannedFinding } from '../guard/plan.ts'
 import { planCalls, toPlannedFinding } from '../guard/plan.ts'
 import type { FoundRun } from './find-run.ts'
 

@@ -5,7 +5,6 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import { findLeast } from '../hunt/find-least.ts'
 import type { ChosenRun } from '../hunt/scheduler.ts'
-import type { CaseIdentity } from './survived.ts'
 
 /** The levels with faults at recorded places. Level 0 comes before them (`breadth.ts`). */
 export const LEVELS = [1, 2, 3] as const
@@ -33,6 +32,14 @@ export interface MapCase {
   readonly isSecond?: boolean
   readonly mark: Mark
   readonly attempt?: Attempt | undefined
+}
+
+/** By this, another search of the same build recognizes a case (`survived.ts`). */
+export interface CaseIdentity {
+  /** Its configuration, the call under test, and the place and the way of its fault. */
+  readonly key: string
+  /** The `f` of each of its calls. */
+  readonly calls: readonly string[]
 }
 
 export interface Task {

@@ -1,14 +1,8 @@
 /** Lets one search recognize the cases that another search of the same build has covered. */
 import type { RunRecord } from '../../../results/contracts/run.ts'
+import type { CaseIdentity } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
 import type { FaultCase } from './script.ts'
-
-export interface CaseIdentity {
-  /** Its configuration, the call under test, and the place and the way of its fault. */
-  readonly key: string
-  /** The `f` of each of its calls. */
-  readonly calls: readonly string[]
-}
 
 export interface SurvivedCases {
   /** As in the result of a run. */
@@ -27,7 +21,7 @@ export const identifyCase = (
   return { key, calls: [...calls, ...after].map(({ f }) => f) }
 }
 
-/** A case with further calls between them covers it too. One that lacks a call does not, because that call may show the harm. */
+/** A case with more calls covers it too. One that lacks a call does not, because that call may show the harm. */
 export const hasSurvived = (
   all: readonly SurvivedCases[],
   build: string | undefined,

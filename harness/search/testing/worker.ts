@@ -10,7 +10,8 @@ import type { Plan } from '../../plugin/workload.ts'
 import { planRun } from '../../run/plan.ts'
 import { readRequestPlan } from '../../run/schedule/built-in.ts'
 import { loadSystem } from '../../targets/resolve.ts'
-import type { CheckOptions, PlannedFinding } from '../guard/check.ts'
+import type { CheckOptions } from '../guard/check.ts'
+import type { PlannedFinding } from '../guard/plan.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 
 export const target = await loadSystem({ system: 'dbos' })
