@@ -4,6 +4,7 @@
  * `DefiniteError`. Other packages are resolved from the file first, then from schism's dependencies.
  */
 
+import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { dirname, extname, join, resolve } from 'node:path'
@@ -33,13 +34,16 @@ export const importFile = async (path: string, expected?: string): Promise<Expor
   const text = await textOf(path, file)
   if (expected !== undefined && !/\bexport\b(?!\s*\{\s*\})/.test(text))
     throw new UsageError(`${path}: exports nothing, expected ${expected}`)
-  digests.set(file, computeDigest(text))
+  digests.set(file, /\bfile:[^"']*\/node_modules\/(?!schism\/)/.test(text) ? randomUUID() : computeDigest(text))
   return load(path, text)
 }
 
 const digests = new Map<string, string>()
 
-/** The digest of a file with the user's modules that it imports. Empty unless this process has imported it. */
+/**
+ * The digest of a file with the user's modules that it imports. Empty unless this process has imported it. A package
+ * can change unseen, so a file that imports one never has the same digest twice.
+ */
 export const digestLoaded = (path: string): string => digests.get(resolve(path)) ?? ''
 
 const root = resolve(import.meta.dirname, '..', '..')

@@ -54,8 +54,12 @@ export const identifyBuild = (): string => {
 }
 
 /** The user files that a run reads. Includes every argument of a program's command, even those that are not files. */
-export const listUserFiles = ({ userSystem, workloadFile, plugIns = [] }: SystemSpec): readonly string[] => [
-  ...listSystemFiles(userSystem),
+export const listUserFiles = (spec: SystemSpec): readonly string[] => [
+  ...listSystemFiles(spec.userSystem),
+  ...listPlugInFiles(spec),
+]
+
+export const listPlugInFiles = ({ workloadFile, plugIns = [] }: SystemSpec): readonly string[] => [
   ...(workloadFile === undefined ? [] : [workloadFile]),
   ...plugIns,
 ]
