@@ -105,6 +105,11 @@ export const excuses = {
     says: 'a connection was reset at the end of the faults, before its keepalive was due',
     needs: 'its peer has lost power, and its socket has keepalives; on virtual time, the next is over 5 min away',
   },
+  'slow-timeout': {
+    says: 'a node gave up a half-open connection only after the run had ended',
+    needs: 'the run passes if that connection is reset, and also if the node gets the two hours of a keepalive',
+    isForFailure: true,
+  },
   'tolerated-anomaly': {
     says: 'transactions showed an anomaly that the test tolerates',
     needs: '--tolerate names it, and the history is valid without the reads that show it',
@@ -138,7 +143,9 @@ export const excuses = {
   },
   expired: {
     says: 'the test failed after a long idle time, as if something was meant to expire',
-    needs: 'the same calls in turn and without faults fail after more idle time, and pass without any; no crash',
+    needs:
+      'the same calls in turn and without faults fail after more idle time, and pass without any; no crash; ' +
+      'for a violation, a login or an effect with a lifetime is enough to cause it',
     isForFailure: true,
   },
   suspended: {

@@ -1,8 +1,9 @@
 /**
  * Judges a run whose system has idled for a long time. Logins, carts and certificates are meant to expire, and no test
- * says when. So other runs show whether time alone does the harm (`harness/experiments/expiry.ts`).
+ * says when. So other runs show whether they do the harm (`harness/experiments/expiry.ts`).
  */
 import type { Verdict } from '../core/checker.ts'
+import type { ExcuseName } from '../core/excuses.ts'
 import type { History } from '../core/history/history.ts'
 import { findObservations, type TimedObservation } from '../shared/fault-events.ts'
 import { truncate } from '../shared/format.ts'
@@ -41,20 +42,31 @@ export const createPlanClock =
 export const readPlanClock = (history: History) =>
   createPlanClock(findPhaseStart(history, 'main') ?? 0, findIdleTime(history))
 
-/** Lets a checker's verdict pass if the history has the evidence that time alone, or a suspension, has caused it. */
-export const excuseExpiry = (checker: string, verdict: Verdict, history: History): Verdict => {
+const UNDECLARED =
+  'the idle time alone causes this violation. If the effect of an action is meant to expire, give it expires: true'
+
+/**
+ * Lets a checker's verdict pass if the history has the evidence that an expiry, a suspension or a timeout that the run
+ * has not waited for has caused it.
+ */
+export const excuseLongTimes = (checker: string, verdict: Verdict, history: History): Verdict => {
   if (verdict.valid === true) return verdict
-  const idle = findIdleTime(history)
-  const evidence = findObservations(history, 'expiry').find(
-    ({ checkers }) => Array.isArray(checkers) && checkers.includes(checker),
-  )
+  const isAbout = ({ checkers }: { readonly checkers: unknown }) =>
+    Array.isArray(checkers) && checkers.includes(checker)
+  const problem = truncate(verdict.valid === false ? verdict.anomalies[0]!.summary : verdict.reason, 200)
+  const excuse = (name: ExcuseName, detail: string): Verdict => ({
+    valid: true,
+    excuses: [...(verdict.excuses ?? []), { name, count: 1, detail }],
+  })
+  const timeout = findObservations(history, 'slow-timeout').find(isAbout)
+  if (timeout) return excuse('slow-timeout', `with ${formatAge(timeout.withinS)} more, this passes: ${problem}`)
+  const [idle, evidence] = [findIdleTime(history), findObservations(history, 'expiry').find(isAbout)]
   if (idle === undefined || evidence === undefined) return verdict
-  const problem = verdict.valid === false ? verdict.anomalies[0]!.summary : verdict.reason
-  const detail = `after ${formatAge(idle.forS)} of idling, ${truncate(problem, 200)}`
+  if (evidence.cause === 'undeclared') return { ...verdict, notes: [...(verdict.notes ?? []), UNDECLARED] }
+  const detail = `after ${formatAge(idle.forS)} of idling, ${problem}`
   if (evidence.cause === 'unknown') {
     const reason = `${detail}; no other run could show whether something was meant to expire`
     return { valid: 'unknown', code: 'no-reference', reason }
   }
-  const name = evidence.cause === 'suspension' ? 'suspended' : 'expired'
-  return { valid: true, excuses: [...(verdict.excuses ?? []), { name, count: 1, detail }] }
+  return excuse(evidence.cause === 'suspension' ? 'suspended' : 'expired', detail)
 }

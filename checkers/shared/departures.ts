@@ -21,11 +21,18 @@ export interface IdleTime {
   readonly timers: readonly SeenTimer[]
 }
 
+/** With `undeclared`, time alone causes a violation, and nothing says that this is meant. */
+type ExpiryCause = 'time' | 'suspension' | 'undeclared' | 'unknown'
+
 export type Departure =
   /** An idle time has just ended, and the plan goes on from `atS`. */
   | ({ readonly kind: 'idle'; readonly atS: number } & IdleTime)
   /** Other runs show that the idle time has troubled these checkers by itself, or they have not ended. */
-  | { readonly kind: 'expiry'; readonly cause: 'time' | 'suspension' | 'unknown'; readonly checkers: readonly string[] }
+  | { readonly kind: 'expiry'; readonly cause: ExpiryCause; readonly checkers: readonly string[] }
+  /** These nodes have a half-open connection when the faults end, and the run does not wait for a long timeout. */
+  | { readonly kind: 'half-open'; readonly nodes: readonly string[] }
+  /** Other runs show that those connections trouble these checkers, and that the nodes give them up in this time. */
+  | { readonly kind: 'slow-timeout'; readonly withinS: number; readonly checkers: readonly string[] }
   /** These actions and queries work at the end of the same calls without the idle time, and nothing has expired. */
   | { readonly kind: 'young-control'; readonly working: readonly string[] }
   /** The parts of the user's deployment that schism does not run. */

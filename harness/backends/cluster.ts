@@ -121,7 +121,7 @@ export interface HalfOpenConnection {
 
 export interface RunningCluster extends Cluster, LogAccess {
   /** Lists the half-open connections, and resets those whose next keepalive is further away than this. */
-  skipKeepalives?(beyondMs: number): Promise<readonly HalfOpenConnection[]>
+  skipKeepalives?(beyondMs: number, resetsAll: boolean): Promise<readonly HalfOpenConnection[]>
   /** On virtual time: waits briefly for a moment at which all nodes are idle. Later runs may continue from there. */
   awaitIdle?(): Promise<void>
   /** On virtual time: raises the limit of system calls, because the final reads go on beyond the settling time. */

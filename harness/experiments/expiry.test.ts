@@ -1,7 +1,7 @@
 /** Made-up systems say which checkers each run troubles. */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { Verdict } from '../../checkers/core/checker.ts'
-import { excuseExpiry } from '../../checkers/run/expiry.ts'
+import { excuseLongTimes } from '../../checkers/run/expiry.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { testExcuse } from '../../checkers/testing/excuses.ts'
 import { buildRunHistory, observationEvents } from '../../checkers/testing/run-histories.ts'
@@ -14,6 +14,9 @@ import { observeExpiry } from './expiry.ts'
 import type { Executed } from './references.ts'
 
 const BROKEN: Verdict = { valid: false, anomalies: [{ type: 'wrong', summary: 'it is gone', ops: [] }] }
+const toCall = (f: string, at: number, id: number) => ({ at, thread: 0, f, value: null, choices: { id } })
+/** The system idles at 1 s. The last call repeats the second. */
+const CALLS = [toCall('cart', 0.1, 1), toCall('order', 0.2, 2), toCall('cart', 1.2, 3), toCall('order', 1.3, 2)]
 const FAULT = { at: 1.1, for: 1, fault: 'kill', plan: {} }
 
 interface Settings {
@@ -21,6 +24,7 @@ interface Settings {
   readonly forS?: number
   readonly isSuspended?: boolean
   readonly mayLogIn?: boolean
+  readonly expiring?: readonly string[]
   readonly isRefused?: boolean
   readonly reasons?: readonly Reason[]
   /** Whether another invariant is about carts, which expire after half an hour. */
@@ -52,10 +56,10 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
     history: toHistory(seen),
     reasons,
   })
-  const schedule = { episodes: [FAULT], calls: [], idle: { at: 1, for: forS } }
+  const schedule = { episodes: [FAULT], calls: CALLS, idle: { at: 1, for: forS } }
   const run = { backend: 'virtual-time', schedule } as unknown as RunRecord
   const evidence = await new Experiments<Executed>().conduct(
-    observeExpiry(run, toResult(true), mayLogIn),
+    observeExpiry(run, toResult(true), { mayLogIn, expiring: settings.expiring ?? [] }),
     async ({ schedule }) => {
       const idleS = schedule.idle?.for ?? 0
       const isCutOff = settings.isBusy && schedule.idle?.staysAwake
@@ -63,15 +67,43 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
       return isCutOff ? { ...result, reasons: [{ code: 'abandoned', message: '' }] } : result
     },
   )
-  const verdict = excuseExpiry(checker, BROKEN, toHistory([...seen, ...evidence]))
+  const verdict = excuseLongTimes(checker, BROKEN, toHistory([...seen, ...evidence]))
   return verdict.excuses?.[0]?.name ?? verdict.valid
 }
 
 const afterHalfAnHour = ({ idleS }: { readonly idleS: number }): boolean => idleS > 1800
 
-test('what stays wrong at a greater age, and is right in a young system, counts as expired', async () => {
-  expect(await judge(afterHalfAnHour)).toBe('expired')
+/** A system that deletes the effects of these calls after half an hour. */
+const deleting =
+  (f: string) =>
+  (plan: Schedule & { readonly idleS: number }): boolean =>
+    afterHalfAnHour(plan) && plan.calls!.some((call) => call.f === f && call.at < 1)
+
+describe('a violation that time alone causes is excused', () => {
+  test('if the old login causes it', async () => {
+    expect(await judge(afterHalfAnHour, { mayLogIn: true })).toBe('expired')
+  })
+
+  test('if an effect with a lifetime causes it', async () => {
+    expect(await judge(deleting('cart'), { expiring: ['cart'] })).toBe('expired')
+  })
+
+  test('if schism has repeated a call after its idempotency key is gone', async () => {
+    const repeats = ({ calls }: Schedule) => calls!.filter(({ f }) => f === 'order').length === 2
+    expect(await judge((plan) => afterHalfAnHour(plan) && repeats(plan))).toBe('expired')
+  })
 })
+
+testExcuse('expired', 'a cleanup that deletes orders', () => judge(deleting('order')))
+testExcuse('expired', 'such a cleanup beside a login and carts that expire', () =>
+  judge(deleting('order'), { mayLogIn: true, expiring: ['cart'] }),
+)
+testExcuse('expired', 'a cleanup that deletes what the setup has made, while all calls work', () =>
+  judge(afterHalfAnHour, { checker: 'total', mayLogIn: true }),
+)
+testExcuse('expired', 'wrong answers after an hour, also without any old cart', () =>
+  judge(afterHalfAnHour, { expiring: ['cart'] }),
+)
 
 testExcuse('expired', 'a cache that is wrong only just after an entry has expired', () =>
   judge(({ idleS }) => idleS >= 3600 && idleS < 3636),

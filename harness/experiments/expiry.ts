@@ -1,7 +1,7 @@
 /**
  * Finds out whether the system is to blame for what has gone wrong after an idle time. It is, unless the same calls,
  * one at a time and without faults, also go wrong after a longer idle time, and pass without one. What is meant to
- * expire stays expired. A bug needs a fault, a race or the right moment.
+ * expire stays expired. A violation also needs a lifetime that explains it (`lifetimes.ts`).
  *
  * No system is meant to crash with age, or to fail all its calls. But a suspension may cause that, so it counts only if
  * a run shows it that has not been suspended, or if another suspension does no harm.
@@ -15,11 +15,14 @@ import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import type { Schedule } from '../../results/contracts/schedule.ts'
 import { withoutFaults } from './control.ts'
 import { ask, type Experiment } from './experiments.ts'
+import { keepUnexplained, type Lifetimes, listExpiring } from './lifetimes.ts'
 import type { Executed } from './references.ts'
 
 /** These checkers read what the nodes say about themselves. */
 const SELF_REPORTS = ['run-processes', 'run-logs', 'run-assertions']
 const LIVENESS = 'run-recovery'
+/** It reads the assertions in a test's actions. */
+const ASSERTIONS = 'actions'
 const FAULT_EFFECTS = 'run-faults'
 /** Beside the suspicious codes, these say that calls have stopped working. */
 const FAILURES: readonly ReasonCode[] = ['not-recovered', 'no-final-reads', 'too-few-operations']
@@ -37,6 +40,7 @@ const listTroubled = ({ anomalies, reasons }: VerdictRecord): readonly string[] 
 const readResult = ({ verdict, history, reasons }: Executed) => ({
   troubled: listTroubled(verdict),
   passed: Object.keys(verdict.checkers).filter((name) => verdict.checkers[name]!.valid === true),
+  violated: verdict.anomalies.map(({ checker }) => checker),
   working: listWorkingActions(history) ?? [],
   hasEnded: !reasons.some((one) => isLimitOfBackend(one) || outcomeOfReason(one) !== 'unknown'),
 })
@@ -78,14 +82,14 @@ function* keepIndependent(
   return hasEnded || blamed.length > 0 ? blamed : undefined
 }
 
-/**
- * Returns what the history must record. That is nothing if the verdict stands.
- * @param mayLogIn whether the test does something once that may expire, and does not repeat it
- */
+const askOlder = (run: RunRecord) =>
+  ask({ run, purpose: 'the calls one at a time, without faults and with more idle time', read: readResult })
+
+/** Returns what the history must record. That is nothing if the verdict stands. */
 export function* observeExpiry(
   run: RunRecord,
   { verdict, history }: Pick<Executed, 'verdict' | 'history'>,
-  mayLogIn: boolean,
+  lifetimes: Lifetimes,
 ): Experiment<Executed, Observation[]> {
   const [idle, idled, troubled] = [run.schedule.idle, findIdleTime(history), listTroubled(verdict)]
   if (idle === undefined || idled === undefined || troubled.length === 0) return []
@@ -94,11 +98,8 @@ export function* observeExpiry(
     (name) => verdict.checkers[name]!.valid !== true && name !== FAULT_EFFECTS,
   )
   const calm = withoutFaults({ ...run, schedule: { ...run.schedule, inTurn: true } })
-  const older = yield* ask({
-    run: withIdle(calm, { ...idle, for: Math.round(1.25 * idle.for) + 60 }),
-    purpose: 'the same calls one at a time, without faults and with more idle time',
-    read: readResult,
-  })
+  const olderRun = withIdle(calm, { ...idle, for: Math.round(1.25 * idle.for) + 60 })
+  const older = yield* askOlder(olderRun)
   if (!older.hasEnded) return [{ kind: 'expiry', cause: 'unknown', checkers: open }]
   if (older.troubled.length === 0) return []
   const young = yield* ask({
@@ -107,15 +108,28 @@ export function* observeExpiry(
     read: readResult,
   })
   if (older.troubled.every((name) => young.troubled.includes(name))) return []
-  const hasOldLogin = mayLogIn && !idle.beforeSetup
+  const hasOldLogin = lifetimes.mayLogIn === true && !idle.beforeSetup
   const isOutage = !hasOldLogin && idle.for < MIN_CERTIFICATE_LIFE_S && failsWithErrors(history)
+  const isViolated = (name: string): boolean => verdict.checkers[name]!.valid === false
   const failures = troubled.filter((name) => SELF_REPORTS.includes(name) || (name === LIVENESS && isOutage))
-  const blamed = idled.suspension && failures.length > 0 ? yield* keepIndependent(run, failures) : failures
-  if (blamed === undefined) return [{ kind: 'expiry', cause: 'unknown', checkers: open }]
-  if (blamed.length > 0) return blamed.includes(LIVENESS) ? [{ kind: 'young-control', working: young.working }] : []
   // Carts that expire do not excuse the violation of another invariant, which time alone leaves intact.
   const isUnrelated = (name: string): boolean =>
-    verdict.checkers[name]!.valid === false && older.passed.includes(name) && !failures.includes(name)
+    isViolated(name) && older.passed.includes(name) && !failures.includes(name)
   const checkers = open.filter((name) => !young.troubled.includes(name) && !isUnrelated(name))
-  return [{ kind: 'expiry', cause: failures.length > 0 ? 'suspension' : 'time', checkers }]
+  const undeclared = yield* keepUnexplained({
+    older: olderRun,
+    violated: checkers.filter((name) => isViolated(name) && name !== LIVENESS && !failures.includes(name)),
+    expiring: listExpiring(history, lifetimes),
+    hasLostAccess: hasOldLogin
+      ? older.troubled.some((name) => name === LIVENESS || name === ASSERTIONS || !older.violated.includes(name))
+      : older.troubled.includes(LIVENESS) && !isOutage,
+    execute: askOlder,
+  })
+  const suspects = [...failures, ...undeclared]
+  const blamed = idled.suspension && suspects.length > 0 ? yield* keepIndependent(run, suspects) : suspects
+  if (blamed === undefined) return [{ kind: 'expiry', cause: 'unknown', checkers: open }]
+  if (blamed.includes(LIVENESS)) return [{ kind: 'young-control', working: young.working }]
+  if (blamed.some((name) => undeclared.includes(name)))
+    return [{ kind: 'expiry', cause: 'undeclared', checkers: undeclared }]
+  return blamed.length > 0 ? [] : [{ kind: 'expiry', cause: suspects.length > 0 ? 'suspension' : 'time', checkers }]
 }

@@ -6,7 +6,7 @@ import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import { mergeExcuses, type UsedExcuse } from '../../checkers/core/excuses.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { pickMistake } from '../../checkers/core/mistakes.ts'
-import { excuseExpiry } from '../../checkers/run/expiry.ts'
+import { excuseLongTimes } from '../../checkers/run/expiry.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { deriveConclusion, type Reason } from '../../results/contracts/outcome.ts'
@@ -34,7 +34,7 @@ export const judgeHistory = (
   const verdicts: Record<string, VerdictWithRules> = {}
   for (const [name, check] of Object.entries(checkers)) {
     limits.takeExceeded()
-    const found = excuseExpiry(name, check(history, limits), history)
+    const found = excuseLongTimes(name, check(history, limits), history)
     stoppedBy[name] = limits.takeExceeded()
     // A checker that has used up its limits has decided no rule, and leaves no time to count their situations.
     const rules = stoppedBy[name] !== undefined && found.valid === 'unknown' ? [] : (check.rules ?? [])

@@ -45,6 +45,8 @@ export interface Plan<C extends Call = Call> {
   readonly endsWithFinalCalls?: true
   /** Set if the clients may get their credentials only once. When those expire, any call may fail in any way. */
   readonly mayLogIn?: boolean
+  /** The kinds of calls whose effect is meant to expire. */
+  readonly expiring?: readonly string[]
   /** Set if the system promises when its effects are there. No connection is then reset before its keepalive is due. */
   readonly hasDeadline?: boolean
   /** Called with every client event, for final reads that depend on which writes were acknowledged. */

@@ -17,6 +17,7 @@ import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
 import { PollingGate, withIdleThreads } from './gate.ts'
 import { allowsExtraWait, EXTRA_WAIT_MS, withPatience } from './generators/patience.ts'
+import { allowForHalfOpenConnections } from './half-open.ts'
 import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
 import type { Interpreter, RunSettings } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
@@ -62,15 +63,6 @@ const REPEAT_MS = 1000
 
 /** How long a system that never answered is probed, ms. */
 const SHORT_PROBE_MS = 1000
-
-/**
- * On virtual time, a node with a half-open connection gets this much more time to recover. It is longer than the usual
- * timeouts of clients that have one, and than a keepalive that the run waits for.
- */
-const HALF_OPEN_MS = { extra: 360_000, keepalive: 300_000 }
-
-/** No socket waits this long for its keepalive: Linux allows 32,767 s. */
-const MAX_KEEPALIVE_MS = 86_400_000
 
 /**
  * If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict.
@@ -121,7 +113,7 @@ export class FinalPhase {
     const begun = environment.clock.now()
     // Heal again, because a node may have crashed after the first heal, when it came across damaged data.
     await this.context.heal()
-    await this.allowForHalfOpenConnections()
+    this.timeoutMs += await allowForHalfOpenConnections(this.context)
     const reason = await this.awaitReady()
     if (signal.aborted) return false
     this.readyAt = environment.clock.now()
@@ -130,25 +122,6 @@ export class FinalPhase {
       reason === undefined ? { kind: 'recovered', afterMs } : { kind: 'unrecovered', afterMs, reason },
     )
     return reason === undefined
-  }
-
-  /**
-   * After a power failure, a correct peer may wait for a long timeout. Linux sends its first keepalive after two hours,
-   * and no run can wait for that. A test with a deadline has promised not to need it.
-   */
-  private async allowForHalfOpenConnections(): Promise<void> {
-    const { run, plan, cluster, recorder } = this.context
-    const canWait = allowsExtraWait(run)
-    const beyondMs = plan.hasDeadline ? MAX_KEEPALIVE_MS : canWait ? HALF_OPEN_MS.keepalive : 0
-    const found = (await cluster.skipKeepalives?.(beyondMs)) ?? []
-    const parts = found.flatMap(({ node, skippedMs }) =>
-      skippedMs === undefined ? [] : `${node} would have waited ${Math.round(skippedMs / 1000)} s`,
-    )
-    if (parts.length > 0) recorder.recordObservation({ kind: 'left-out', excuse: 'skipped-keepalive', parts })
-    const hasDeadline = run.recoveryTimeoutMs !== undefined || run.progress !== undefined
-    if (!canWait || hasDeadline || found.length === parts.length) return
-    this.timeoutMs += HALF_OPEN_MS.extra
-    cluster.allowLongerRun?.()
   }
 
   /** Waits for the system, and restarts nodes that have exited. @returns why it is not ready, if it is not */

@@ -1,4 +1,4 @@
-/** A follower notices the power failure of its feed only by the default keepalive, which comes after two hours. */
+/** A follower notices the power failure of its feed only by a long timeout or by the default keepalive, or never. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,8 +11,10 @@ const FEED = `use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 80, 
 while ($c = $s->accept) { if (<$c> =~ /^follow/) { $follower = $c; next } 1 while <$c> =~ /\\S/;
   print $c "HTTP/1.1 200 OK\\r\\n\\r\\n", $follower ? 1 : 0; close $c }`
 
-const FOLLOWER = `use IO::Socket::INET;
-while (sleep 1) { $c = IO::Socket::INET->new("feed:80") or next; $c->sockopt(SO_KEEPALIVE, 1); print $c "follow\\n"; <$c> }`
+const toFollower = (wait: string) => `use IO::Socket::INET; use IO::Select;
+while (sleep 1) { $c = IO::Socket::INET->new("feed:80") or next; print $c "follow\\n"; ${wait} }`
+const KEEPALIVE = '$c->sockopt(SO_KEEPALIVE, 1); <$c>'
+const toTimeout = (s: number) => `IO::Select->new($c)->can_read(${s})`
 
 const toService = (script: string) => ({
   image: 'schism/base:bookworm',
@@ -20,13 +22,16 @@ const toService = (script: string) => ({
 })
 
 test.each([
-  ['without a deadline, the wait for a keepalive is skipped', '', 0, 'follower would have waited 71'],
-  ['a deadline is not met by a skipped keepalive', "deadline: '20s',", 1, 'VIOLATION'],
-])('%s', async (_, field, exitCode, text) => {
+  ['without a deadline, the wait for a keepalive is skipped', KEEPALIVE, '', 0, 'follower would have waited 71'],
+  ['a deadline is not met by a skipped keepalive', KEEPALIVE, "deadline: '20s',", 1, 'VIOLATION'],
+  ['a timeout of 25 minutes is as good as a keepalive', toTimeout(1500), '', 0, 'with 30 min more, this passes'],
+  ['a timeout of three hours is not', toTimeout(10_800), '', 1, 'VIOLATION'],
+  ['nor is one after which the follower stops', `${toTimeout(1500)} or sleep`, '', 1, 'VIOLATION'],
+])('%s', async (_, wait, field, exitCode, text) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-keepalive-'))
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
   const feed = { ...toService(FEED), ports: ['80'], volumes: ['data:/data'] }
-  const compose = { services: { feed, follower: toService(FOLLOWER) }, volumes: { data: {} } }
+  const compose = { services: { feed, follower: toService(toFollower(wait)) }, volumes: { data: {} } }
   const episodes = [{ at: 2, for: 1, fault: 'lose-unsynced', plan: { targets: ['feed'] } }]
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(compose))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))

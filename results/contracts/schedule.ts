@@ -208,6 +208,8 @@ export const schedule = z.strictObject({
   maxSystemCalls: count.exactOptional(),
   /** On virtual time, final reads wait ten more minutes if an effect is missing, unless this says otherwise. */
   extraWait: z.enum(['never', 'always']).exactOptional(),
+  /** On virtual time, half-open connections are reset when the faults end, or the system then idles this long; s. */
+  halfOpen: z.union([z.literal('reset'), z.number().positive().max(MAX_IDLE_S)]).exactOptional(),
   /**
    * Each `for` includes the time that its fault needs to be installed. A plan that repeats the times of a run has this.
    */

@@ -41,7 +41,8 @@ export const virtualTimeBackend: Backend = {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
     const { seed, diskRules = 'ext4' } = run
-    const timeLimitS = run.timeLimitS + (run.schedule.idle?.for ?? 0)
+    const { idle, halfOpen } = run.schedule
+    const timeLimitS = run.timeLimitS + (idle?.for ?? 0) + (typeof halfOpen === 'number' ? halfOpen : 0)
     const journal = memory?.keep((await import('./journal.ts')).Journal)
     const startDate = run.startDate === undefined ? undefined : new Date(run.startDate)
     const settings = { seed, timeLimitS, startDate, diskRules, controls, journal, advise }

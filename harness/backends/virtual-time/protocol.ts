@@ -124,7 +124,7 @@ export const QUERIES = {
   count_sliced: [LINK, { count: 'integer' }],
   count_silenced: [NODE, { count: 'integer' }],
   change_address: [{ ...NODE, host: 'integer' }, { host: 'integer' }],
-  skip_keepalives: [{ beyond: 'integer' }, { lines: 'text' }],
+  skip_keepalives: [{ beyond: 'integer', all: 'flag' }, { lines: 'text' }],
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   list_place_tables: [NODE, { ids: 'bytes' }],
   list_timers: [{}, { timers: 'bytes' }],

@@ -91,7 +91,7 @@ const checkActions = ({ actions }: TestWithActions): void => {
     if (typeof action === 'function') continue
     const place = `actions.${name}`
     expect(typeof action?.run === 'function', place, 'a function, or { input, run }', action)
-    refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly', 'mayRunOut'])
+    refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly', 'mayRunOut', 'expires'])
     const { input, weight = 1 } = action
     expect(!('input' in action) || typeof input === 'function', `${place}.input`, 'a function', input)
     expect(Number.isFinite(weight) && weight > 0, `${place}.weight`, 'a positive number', weight)

@@ -113,6 +113,11 @@ export type Action<Input = unknown, Setup = unknown, Client = unknown> =
        * after the faults.
        */
       readonly mayRunOut?: boolean
+      /**
+       * Set if its effect is meant to end after some time, as a cart or a lease does. A field such as `ttl` or
+       * `expiresAt` in its input or result says so too. Otherwise its effect must outlast a day of idling.
+       */
+      readonly expires?: boolean
     }
 
 /**

@@ -23,6 +23,7 @@ const MAX_DRAWS = 200
 interface Source extends ProbedSource {
   readonly weight: number
   readonly isQuery?: true
+  readonly expires?: boolean
 }
 
 const describeAction = (action: Action) => (typeof action === 'function' ? { run: action } : action)
@@ -108,6 +109,7 @@ export const planTest = (test: TestWithActions, random: Random, waits: Waits, se
   const plan: Plan = {
     generator: generateCalls(sources, random, log),
     mayLogIn: test.setup !== undefined,
+    expiring: actions.filter(({ expires }) => expires).map(({ f }) => f),
     hasDeadline: waits.deadlineMs !== undefined,
     observe: (event) => log.end(event),
     slowReads: new Set(Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling)),

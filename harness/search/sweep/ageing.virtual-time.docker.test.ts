@@ -19,7 +19,7 @@ export default defineTest({
   compose: 'compose.yaml',
   settle: 1,
   actions: {
-    add: (app, id) => app.put('/' + id),
+    add: { run: (app, id) => app.put('/' + id), expires: false },
     look: {
       readOnly: true,
       input: ({ random, calls }) => random.pick(calls.filter((one) => one.action === 'add' && one.outcome === 'ok')).input,
@@ -65,12 +65,15 @@ test('a hunt finds a lapse after an hour', async () => {
   expect(output).toMatch(/it is gone.*the system idled for 1 h/)
 })
 
-test('an item that expires for good is excused', async () => {
-  const { cwd, run } = createProject(1e9)
+test.each([
+  ['is a violation', 'false', 1, 'give it expires: true'],
+  ['is excused if the test says that it expires', 'true', 0, 'as if something was meant to expire'],
+])('an item that is gone for good %s', async (_, expires, exitCode, says) => {
+  const { cwd, run } = createProject(1e9, SERVER, TEST.replace('expires: false', `expires: ${expires}`))
   const calls = ['add', 'look'].map((f, at) => ({ at, thread: 0, f, value: 1 }))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle: { at: 0.5, for: 3600 } }))
-  const output = await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', 0)
-  expect(output).toContain('as if something was meant to expire')
+  const output = await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', exitCode)
+  expect(output).toContain(says)
 })
 
 test.each([

@@ -182,7 +182,7 @@ class ServerCluster {
       readLink: (link) => links.readUse(link),
       requests: new SupervisedRequests(this.world, this.jailNames),
       processes: this.processes,
-      skipKeepalives: (beyondMs) => skipKeepalives(supervisor, this.jailNames, beyondMs),
+      skipKeepalives: (beyondMs, resetsAll) => skipKeepalives(supervisor, this.jailNames, beyondMs, resetsAll),
       ...this.faults,
       ...this.describeMembership(() => running),
       logs: {

@@ -8,8 +8,9 @@ export const skipKeepalives = async (
   supervisor: Supervisor,
   names: readonly string[],
   beyondMs: number,
+  resetsAll = false,
 ): Promise<readonly HalfOpenConnection[]> => {
-  const { lines } = await supervisor.ask('skip_keepalives', { beyond: milliseconds(beyondMs) })
+  const { lines } = await supervisor.ask('skip_keepalives', { beyond: milliseconds(beyondMs), all: resetsAll })
   return [...lines.matchAll(/(\d+) (\d+)/g)].map(([, node, ns]) => ({
     node: names[Number(node)]!,
     ...(ns !== '0' && { skippedMs: Number(ns) / 1e6 }),

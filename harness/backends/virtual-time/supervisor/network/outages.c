@@ -46,7 +46,7 @@ ANSWER(skip_keepalives) {
       if (!reverse->is_forgotten || stream->was_reset || stream->was_closed) continue;
       long keepalive = find_keepalive(stream);
       bool skips = keepalive < NEVER && keepalive - now() > in.beyond;
-      if (skips) repeat_reset(reverse);
+      if (skips || in.all) repeat_reset(reverse);
       char line[48];
       long index = stream->from.node - nodes;
       append(&text, line, sprintf(line, "%ld %ld\n", index, skips ? keepalive - now() : 0));
