@@ -62,7 +62,7 @@ test('clients use TLS with a certificate of their own, and only with a server th
     ([name, pem]) => `--tls-${name}=${writerIn(cwd)(name, pem)}`,
   )
   const connect = async (host: string, ...more: readonly string[]): Promise<string> => {
-    const words = `test --hosts ${host}:${port} --client http -w read-write --time-limit 1`.split(' ')
+    const words = `test --hosts ${host}:${port} --client http -w read-write --time-limit 1 --seed 1`.split(' ')
     const { exitCode, stdout, stderr } = await commandIn({ cwd })(...words, ...more)
     return `${exitCode} ${stdout} ${stderr}`.replaceAll(/\s+/g, ' ')
   }

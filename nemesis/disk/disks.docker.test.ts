@@ -139,10 +139,10 @@ describe('disk faults', () => {
     await runEpisode('disk-slow', diskSlow, { targets, bytesPerSecond: 262_144 }, async () => {
       slow = await commit()
     })
-    const after = await commit()
-    console.log(`  commits: ${[before, slow, after].map(Math.round).join(', ')} ms`)
+    console.log(`  commits: ${[before, slow].map(Math.round).join(', ')} ms`)
     expect(slow).toBeGreaterThan(1000)
-    expect(slow).toBeGreaterThan(3 * after)
+    // A busy host can slow a commit down, but only the heal can speed it up.
+    await expect.poll(commit, { timeout: 60_000, interval: 1000 }).toBeLessThan(slow / 3)
   })
 
   it('disk-full: writes fail with a disk-full error, and succeed after healing', async () => {

@@ -37,14 +37,14 @@ while (my $client = $listener->accept) {
   print $client "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ", length $body, "\r\n\r\n$body";
 }`
 
-const runTest = async (mistake: string, episodes: readonly object[]) => {
+const runTest = async (mistake: string, episodes: readonly object[], seconds = 5) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-exits-'))
   const command = ['perl', '-e', server, mistake].map((word) => word.replaceAll('$', '$$$$'))
   const service = { image: baseImage, command, expose: [8080], volumes: ['data:/data'] }
   writeFileSync(join(cwd, 'compose.yml'), JSON.stringify({ services: { n1: service }, volumes: { data: {} } }))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
   const words = 'test --compose compose.yml --service n1 --client http -w set --plan plan.json'
-  const argv = [bin, ...words.split(' '), '--time-limit', '5', '--rate', '30', '--concurrency', '2']
+  const argv = [bin, ...words.split(' '), '--time-limit', `${seconds}`, '--rate', '30', '--concurrency', '2']
   const { exitCode } = await execa('node', argv, { cwd, reject: false })
   const text = readFileSync(join(cwd, 'results/runs/latest/verdict.json'), 'utf8')
   const verdict = JSON.parse(text) as VerdictRecord
@@ -69,7 +69,8 @@ test('a container that exits on its own is reported as a crash, even if a later 
 
 test('a kill, a stop and an exit on a full disk are not crashes', async () => {
   const episodes = [onNode(0.5, 'kill'), onNode(2, 'stop', { graceMs: 2000 }), onNode(3.5, 'disk-full')]
-  expect(await runTest('', episodes)).toMatchObject({
+  // Slow restarts delay the last fault. If it began just before the time limit, it would end before a write meets it.
+  expect(await runTest('', episodes, 14)).toMatchObject({
     exitCode: 0,
     excuses: [
       { name: 'exit-after-local-fault', detail: expect.stringMatching(/^n1 ended .*No space left.*disk-full #3/) },

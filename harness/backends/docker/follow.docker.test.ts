@@ -29,8 +29,8 @@ it('each new line that a node prints is delivered exactly once, also across a re
       await untilBothTick(cluster.logs!)
       const heard: PrintedLine[] = []
       const stop = await cluster.logs!.follow((line) => heard.push(line))
-      const ticks = (node: string) =>
-        heard
+      const ticks = (node: string, lines = heard) =>
+        lines
           .filter((line) => line.node === node && line.text.startsWith('tick'))
           .map(({ text }) => Number(text.split(' ')[1]))
       await expect.poll(() => ticks('n1').length, { timeout: 30_000 }).toBeGreaterThan(20)
@@ -40,16 +40,18 @@ it('each new line that a node prints is delivered exactly once, also across a re
       expect(first).toEqual(first.map((_, at) => first[0]! + at))
 
       await cluster.processes!.kill(['n1'])
-      const before = ticks('n1').length
       await wait(150)
       expect(heard.filter(({ text }) => text.startsWith('start'))).toEqual([])
       await cluster.processes!.start(['n1'])
-      await expect.poll(() => ticks('n1').length, { timeout: 30_000 }).toBeGreaterThan(before + 10)
+      // The last lines of the killed process may arrive after the kill has returned.
+      const findStart = () => heard.findIndex(({ text }) => text.startsWith('start'))
+      await expect.poll(findStart, { timeout: 30_000 }).not.toBe(-1)
+      const [before, after] = [ticks('n1', heard.slice(0, findStart())), () => ticks('n1', heard.slice(findStart()))]
+      await expect.poll(() => after().length, { timeout: 30_000 }).toBeGreaterThan(10)
       const started = heard.filter(({ text }) => text.startsWith('start'))
       expect(started).toEqual([{ node: 'n1', text: expect.stringMatching(/^start \d+$/) }])
-      const again = ticks('n1').slice(before)
-      expect(again).toEqual(again.map((_, at) => again[0]! + at))
-      expect([first.length, again[0]]).toEqual([first.length, 1])
+      expect(before).toEqual(before.map((_, at) => first[0]! + at))
+      expect(after()).toEqual(after().map((_, at) => 1 + at))
 
       stop()
       const last = heard.length

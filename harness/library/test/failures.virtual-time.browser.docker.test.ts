@@ -159,7 +159,7 @@ test.each([
       ],
     }
     writeFileSync(join(folder, 'small/plan.json'), JSON.stringify(plan))
-    const words = `${SCHISM} test --backend virtual-time --plan plan.json --time-limit 2`
+    const words = `${SCHISM} test --backend virtual-time --seed 1 --plan plan.json --time-limit 2`
     const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
     expect(stdout, all).toMatch(verdict)
   },
@@ -178,7 +178,7 @@ test.each([
   ['no-write', 'violation'],
 ])('a run with the mistake %s ends at its limit of work as %s', async (bug, expected) => {
   writeFileSync(join(folder, 'small/plan.json'), JSON.stringify({ maxSystemCalls: 1, episodes: [] }))
-  const words = `${SCHISM} test --backend virtual-time --plan plan.json --time-limit 3600 --json`
+  const words = `${SCHISM} test --backend virtual-time --seed 1 --plan plan.json --time-limit 3600 --json`
   const { stdout, all } = await runInShop(join(folder, 'small'), bug, words.split(' '))
   expect(JSON.parse(stdout).results[0].outcome, all).toBe(expected)
   expect(stdout).toMatch(/its limit of \d+ system calls/)

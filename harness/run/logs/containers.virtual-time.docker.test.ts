@@ -9,7 +9,7 @@ import { baseImage } from '../../backends/shared/engine/dockerfile.ts'
 
 const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
 
-/** A set over REST. Its fifth add prints a failed assertion, writes a log file, and leaves a link to the root. */
+/** A set over REST. Its first add prints a failed assertion, writes a log file, and leaves a link to the root. */
 const server = String.raw`
 use IO::Socket::INET;
 my $listener = IO::Socket::INET->new(LocalPort => 8080, Listen => 50, ReuseAddr => 1);
@@ -18,8 +18,8 @@ while (my $client = $listener->accept) {
   my $length = 0;
   while (<$client>) { $length = $1 if /^content-length: (\d+)/i; last if /^\r$/ }
   read $client, my $element, $length;
-  if ($method eq 'PUT' && push(@all, $element) == 5) {
-    warn "Assertion failed: five is too many\n";
+  if ($method eq 'PUT' && push(@all, $element) == 1) {
+    warn "Assertion failed: one is too many\n";
     mkdir '/tmp/log'; symlink '/', '/data/root';
     open my $log, '>', '/tmp/log/db'; print $log "ready\nreplica diverged\n";
     open my $wal, '>', '/data/wal'; print $wal "\0\1\2";
@@ -39,7 +39,7 @@ test.each(['docker', 'virtual-time'])('logs fail a run, which keeps the named fi
   expect(exitCode, all).toBe(1)
   const read = (path: string): string => readFileSync(join(cwd, 'results/runs/latest', path), 'utf8')
   expect((JSON.parse(read('verdict.json')) as VerdictRecord).anomalies.map(({ summary }) => summary)).toEqual([
-    expect.stringMatching(/^n1 at [\d.]+ s: Assertion failed: five is too many$/),
+    expect.stringMatching(/^n1 at [\d.]+ s: Assertion failed: one is too many$/),
     'n1 in /tmp/log/db: replica diverged',
   ])
   expect([read('files/n1/data/wal'), read('files/n1/tmp/log/db')]).toEqual(['\0\x01\x02', 'ready\nreplica diverged\n'])

@@ -25,6 +25,13 @@ const SURVEY = `nft -s list ruleset; ls -d /data /var/lib/schism /etc/schism 2>/
 
 const onAll = (script: string) => Promise.all(hosts.names.map((name) => hosts.shell(name, script)))
 
+/** schism does not wait for the end of its agents and their guards. */
+const surveyAfterLogout = async () => {
+  const isOver = async () => (await onAll(SURVEY)).every((text) => !/schism-(agent|guard)/.test(text))
+  await vi.waitUntil(isOver, { timeout: 10_000, interval: 200 })
+  return onAll(SURVEY)
+}
+
 beforeAll(async () => {
   hosts = await startTestHosts(cwd)
   await onAll(BYSTANDERS)
@@ -82,7 +89,7 @@ test('doctor passes root and a user with sudo, and names what another user and a
 test.each(['containers', 'hosts'])('one system file finds the stale serializable read of etcd on %s', async (place) => {
   const args = [...planned(14, isolation), '-o', 'reads=serializable', ...(place === 'hosts' ? onHosts() : [])]
   expect(await run(...args)).toMatch(/^1 .*dropped on 4 of 4 cut links.*VIOLATION.*stale/i)
-  expect(await onAll(SURVEY)).toEqual(untouched)
+  expect(await surveyAfterLogout()).toEqual(untouched)
 })
 
 test('a data folder with data and a port that is not named stop the run, and the hosts stay as they were', async () => {
@@ -90,7 +97,7 @@ test('a data folder with data and a port that is not named stop the run, and the
   expect(await run(...planned(5, isolation), ...onHosts())).toMatch(/^253 .*h2: the data folder \/data is not empty/)
   expect(await hosts.shell('h2', 'cat /data/*; rm -r /data')).toBe('mine')
   expect(await run(...planned(5, isolation), ...onHosts('2379'))).toMatch(/^254 .*port 2380 of n\d; add it to --ports/)
-  expect(await onAll(SURVEY)).toEqual(untouched)
+  expect(await surveyAfterLogout()).toEqual(untouched)
 })
 
 test('after a SIGKILL of schism, its nodes, rules and data go; clean does it where the guard is dead too', async () => {
