@@ -45,6 +45,12 @@ export const readPlanClock = (history: History) =>
 const UNDECLARED =
   'the idle time alone causes this violation. If the effect of an action is meant to expire, give it expires: true'
 
+const describeHalfOpen = (history: History): string =>
+  `${findObservations(history, 'half-open')
+    .flatMap(({ nodes }) => nodes)
+    .join(' or ')} waits on a connection whose ` +
+  'peer has lost power, and the run passes if that is reset. Give the connection a timeout or keepalives'
+
 /**
  * Lets a checker's verdict pass if the history has the evidence that an expiry, a suspension or a timeout that the run
  * has not waited for has caused it.
@@ -58,11 +64,14 @@ export const excuseLongTimes = (checker: string, verdict: Verdict, history: Hist
     valid: true,
     excuses: [...(verdict.excuses ?? []), { name, count: 1, detail }],
   })
+  const withNote = (note: string): Verdict => ({ ...verdict, notes: [...(verdict.notes ?? []), note] })
   const timeout = findObservations(history, 'slow-timeout').find(isAbout)
-  if (timeout) return excuse('slow-timeout', `with ${formatAge(timeout.withinS)} more, this passes: ${problem}`)
+  if (timeout?.withinS)
+    return excuse('slow-timeout', `with ${formatAge(timeout.withinS)} more, this passes: ${problem}`)
+  if (timeout) return withNote(describeHalfOpen(history))
   const [idle, evidence] = [findIdleTime(history), findObservations(history, 'expiry').find(isAbout)]
   if (idle === undefined || evidence === undefined) return verdict
-  if (evidence.cause === 'undeclared') return { ...verdict, notes: [...(verdict.notes ?? []), UNDECLARED] }
+  if (evidence.cause === 'undeclared') return withNote(UNDECLARED)
   const detail = `after ${formatAge(idle.forS)} of idling, ${problem}`
   if (evidence.cause === 'unknown') {
     const reason = `${detail}; no other run could show whether something was meant to expire`

@@ -31,8 +31,8 @@ export type Departure =
   | { readonly kind: 'expiry'; readonly cause: ExpiryCause; readonly checkers: readonly string[] }
   /** These nodes have a half-open connection when the faults end, and the run does not wait for a long timeout. */
   | { readonly kind: 'half-open'; readonly nodes: readonly string[] }
-  /** Other runs show that those connections trouble these checkers, and that the nodes give them up in this time. */
-  | { readonly kind: 'slow-timeout'; readonly withinS: number; readonly checkers: readonly string[] }
+  /** Other runs show that those connections trouble these checkers, and within which time that ends, if it does. */
+  | { readonly kind: 'slow-timeout'; readonly withinS?: number; readonly checkers: readonly string[] }
   /** These actions and queries work at the end of the same calls without the idle time, and nothing has expired. */
   | { readonly kind: 'young-control'; readonly working: readonly string[] }
   /** The parts of the user's deployment that schism does not run. */

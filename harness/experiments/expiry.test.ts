@@ -1,6 +1,7 @@
 /** Made-up systems say which checkers each run troubles. */
 import { describe, expect, test } from 'vitest'
 import type { Verdict } from '../../checkers/core/checker.ts'
+import { History } from '../../checkers/core/history/history.ts'
 import { excuseLongTimes } from '../../checkers/run/expiry.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { testExcuse } from '../../checkers/testing/excuses.ts'
@@ -14,9 +15,14 @@ import { observeExpiry } from './expiry.ts'
 import type { Executed } from './references.ts'
 
 const BROKEN: Verdict = { valid: false, anomalies: [{ type: 'wrong', summary: 'it is gone', ops: [] }] }
+const REFUSED: Verdict = { valid: 'unknown', code: 'stopped-working', reason: 'all calls are refused' }
+const LIMITED = History.from([
+  { process: 0, node: 'api', f: 'order', value: null, time: 0, type: 'invoke' },
+  { process: 0, node: 'api', f: 'order', value: 'POST /orders: 429', time: 1, type: 'fail' },
+])
 const toCall = (f: string, at: number, id: number) => ({ at, thread: 0, f, value: null, choices: { id } })
-/** The system idles at 1 s. The last call repeats the second. */
-const CALLS = [toCall('cart', 0.1, 1), toCall('order', 0.2, 2), toCall('cart', 1.2, 3), toCall('order', 1.3, 2)]
+/** The system idles at 1 s. The last order repeats the first. */
+const CALLS = [toCall('cart', 0.1, 1), toCall('order', 0.2, 2), toCall('order', 1.2, 3), toCall('order', 1.3, 2)]
 const FAULT = { at: 1.1, for: 1, fault: 'kill', plan: {} }
 
 interface Settings {
@@ -29,6 +35,10 @@ interface Settings {
   readonly reasons?: readonly Reason[]
   /** Whether another invariant is about carts, which expire after half an hour. */
   readonly hasCarts?: boolean
+  /** From this idle time on, all calls are refused; s. */
+  readonly loginS?: number
+  /** Whether orders get a 429 at the full rate. */
+  readonly hasLimit?: boolean
   /** Whether a run without a suspension reaches its limit of system calls. */
   readonly isBusy?: boolean
 }
@@ -51,6 +61,7 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
   const toResult = (isBroken: boolean, idleS = forS): Executed => ({
     verdict: makeVerdictRecord('', {
       [checker]: isBroken ? BROKEN : { valid: true },
+      ...(idleS > (settings.loginS ?? Infinity) && { 'run-recovery': REFUSED }),
       carts: settings.hasCarts && idleS > 1800 ? BROKEN : { valid: true },
     }),
     history: toHistory(seen),
@@ -61,6 +72,7 @@ const judge = async (fails: (schedule: Schedule & { readonly idleS: number }) =>
   const evidence = await new Experiments<Executed>().conduct(
     observeExpiry(run, toResult(true), { mayLogIn, expiring: settings.expiring ?? [] }),
     async ({ schedule }) => {
+      if (schedule.calls === undefined) return { ...toResult(false), ...(settings.hasLimit && { history: LIMITED }) }
       const idleS = schedule.idle?.for ?? 0
       const isCutOff = settings.isBusy && schedule.idle?.staysAwake
       const result = toResult(fails({ ...schedule, idleS }), idleS)
@@ -79,9 +91,20 @@ const deleting =
   (plan: Schedule & { readonly idleS: number }): boolean =>
     afterHalfAnHour(plan) && plan.calls!.some((call) => call.f === f && call.at < 1)
 
+const ordersTwice = (plan: Schedule & { readonly idleS: number }): boolean =>
+  deleting('order')(plan) && plan.calls!.some(({ at }) => at > 1)
+
 describe('a violation that time alone causes is excused', () => {
   test('if the old login causes it', async () => {
     expect(await judge(afterHalfAnHour, { mayLogIn: true })).toBe('expired')
+  })
+
+  test('if reads find nothing from the age at which the login expires', async () => {
+    expect(await judge(deleting('order'), { checker: 'orders', mayLogIn: true, loginS: 1800 })).toBe('expired')
+  })
+
+  test('if the window of a rate limit has passed', async () => {
+    expect(await judge(ordersTwice, { hasLimit: true })).toBe('expired')
   })
 
   test('if an effect with a lifetime causes it', async () => {
@@ -89,7 +112,7 @@ describe('a violation that time alone causes is excused', () => {
   })
 
   test('if schism has repeated a call after its idempotency key is gone', async () => {
-    const repeats = ({ calls }: Schedule) => calls!.filter(({ f }) => f === 'order').length === 2
+    const repeats = ({ calls }: Schedule) => calls!.filter(({ choices }) => choices!.id === 2).length === 2
     expect(await judge((plan) => afterHalfAnHour(plan) && repeats(plan))).toBe('expired')
   })
 })
@@ -98,6 +121,11 @@ testExcuse('expired', 'a cleanup that deletes orders', () => judge(deleting('ord
 testExcuse('expired', 'such a cleanup beside a login and carts that expire', () =>
   judge(deleting('order'), { mayLogIn: true, expiring: ['cart'] }),
 )
+testExcuse('expired', 'such a cleanup beside a rate limit', () => judge(deleting('order'), { hasLimit: true }))
+testExcuse('expired', 'such a cleanup long after the login has expired', () =>
+  judge(deleting('order'), { checker: 'orders', mayLogIn: true, loginS: 600 }),
+)
+testExcuse('expired', 'a number that is given again after an hour', () => judge(ordersTwice))
 testExcuse('expired', 'a cleanup that deletes what the setup has made, while all calls work', () =>
   judge(afterHalfAnHour, { checker: 'total', mayLogIn: true }),
 )

@@ -15,7 +15,7 @@ import type { RunRecord, VerdictRecord } from '../../results/contracts/run.ts'
 import type { Schedule } from '../../results/contracts/schedule.ts'
 import { withoutFaults } from './control.ts'
 import { ask, type Experiment } from './experiments.ts'
-import { keepUnexplained, type Lifetimes, listExpiring } from './lifetimes.ts'
+import { keepUnexplained, type Lifetimes } from './lifetimes.ts'
 import type { Executed } from './references.ts'
 
 /** These checkers read what the nodes say about themselves. */
@@ -119,11 +119,15 @@ export function* observeExpiry(
   const undeclared = yield* keepUnexplained({
     older: olderRun,
     violated: checkers.filter((name) => isViolated(name) && name !== LIVENESS && !failures.includes(name)),
-    expiring: listExpiring(history, lifetimes),
-    hasLostAccess: hasOldLogin
-      ? older.troubled.some((name) => name === LIVENESS || name === ASSERTIONS || !older.violated.includes(name))
-      : older.troubled.includes(LIVENESS) && !isOutage,
-    execute: askOlder,
+    history,
+    lifetimes,
+    *execute(other) {
+      const { troubled, violated } = yield* askOlder(other)
+      const hasLostAccess = hasOldLogin
+        ? troubled.some((name) => name === LIVENESS || name === ASSERTIONS || !violated.includes(name))
+        : troubled.includes(LIVENESS) && !isOutage
+      return { violated, hasLostAccess }
+    },
   })
   const suspects = [...failures, ...undeclared]
   const blamed = idled.suspension && suspects.length > 0 ? yield* keepIndependent(run, suspects) : suspects

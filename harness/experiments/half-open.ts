@@ -15,7 +15,7 @@ const listPassed = ({ verdict }: Pick<Executed, 'verdict'>): readonly string[] =
 
 export const hasHalfOpenConnections = (history: History): boolean => findObservations(history, 'half-open').length > 0
 
-/** Returns what the history must record. That is nothing if the verdict stands. */
+/** Returns what the history must record. That is nothing if the connections are not the cause. */
 export function* observeTimeouts(
   run: RunRecord,
   { verdict }: Pick<Executed, 'verdict'>,
@@ -30,5 +30,5 @@ export function* observeTimeouts(
     const passed = yield* passWith(withinS, 'the same run with more time for the half-open connections')
     if (suspects.isSubsetOf(new Set(passed))) return [{ kind: 'slow-timeout', withinS, checkers: [...suspects] }]
   }
-  return []
+  return [{ kind: 'slow-timeout', checkers: [...suspects] }]
 }

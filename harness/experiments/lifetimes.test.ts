@@ -16,7 +16,6 @@ test.each([
   [{ ttlMs: 2000 }, {}, true],
   [1, { value: { hold: { expires_at: 'soon' } } }, true],
   [1, { value: { holdExpiresAt: 5 } }, true],
-  [1, { type: 'fail', error: 'POST /holds: 429 slow down' }, true],
   [1, { value: { expiresAt: null } }, false],
   [1, { value: { settled: true, expired: 0, note: 'ttl' } }, false],
   [{ cardExpiry: '12/30' }, { type: 'fail', error: 'POST /holds: 409 taken' }, false],

@@ -25,7 +25,7 @@ test.each([
   ['without a deadline, the wait for a keepalive is skipped', KEEPALIVE, '', 0, 'follower would have waited 71'],
   ['a deadline is not met by a skipped keepalive', KEEPALIVE, "deadline: '20s',", 1, 'VIOLATION'],
   ['a timeout of 25 minutes is as good as a keepalive', toTimeout(1500), '', 0, 'with 30 min more, this passes'],
-  ['a timeout of three hours is not', toTimeout(10_800), '', 1, 'VIOLATION'],
+  ['a timeout of three hours is not', toTimeout(10_800), '', 1, 'follower waits on a connection whose peer'],
   ['nor is one after which the follower stops', `${toTimeout(1500)} or sleep`, '', 1, 'VIOLATION'],
 ])('%s', async (_, wait, field, exitCode, text) => {
   const cwd = mkdtempSync(join(tmpdir(), 'schism-keepalive-'))

@@ -66,12 +66,14 @@ test('a hunt finds a lapse after an hour', async () => {
 })
 
 test.each([
-  ['is a violation', 'false', 1, 'give it expires: true'],
-  ['is excused if the test says that it expires', 'true', 0, 'as if something was meant to expire'],
-])('an item that is gone for good %s', async (_, expires, exitCode, says) => {
+  ['is a violation', 'false', 1, 'give it expires: true', 'idle'],
+  ['is excused if the test says that it expires', 'true', 0, 'as if something was meant to expire', 'idle'],
+  ['is excused also if only the warm start has added it', 'true', 0, 'as if something was meant to expire', 'warm'],
+])('an item that is gone for good %s', async (_, expires, exitCode, says, start) => {
   const { cwd, run } = createProject(1e9, SERVER, TEST.replace('expires: false', `expires: ${expires}`))
-  const calls = ['add', 'look'].map((f, at) => ({ at, thread: 0, f, value: 1 }))
-  writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes: [], calls, idle: { at: 0.5, for: 3600 } }))
+  const all = ['add', 'look'].map((f, at) => ({ at, thread: 0, f, value: null, choices: { id: at + 1 } }))
+  const plan = { start, episodes: [], calls: start === 'warm' ? all.slice(1) : all, idle: { at: 0.5, for: 3600 } }
+  writeFileSync(join(cwd, 'plan.json'), JSON.stringify(plan))
   const output = await run('test test.mjs --backend virtual-time --plan plan.json --time-limit 2', exitCode)
   expect(output).toContain(says)
 })
