@@ -1,4 +1,4 @@
-/** The kinds of checks that `bench/checkers.ts` times. */
+/** The kinds of checks that `bench/speed.ts` times. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EventInput } from '../../checkers/core/history/history.ts'
