@@ -15,7 +15,7 @@ import type { Executor } from '../../executor/executor.ts'
 const MAX_LINES = 10
 const MAX_REPEATED = 20
 /** Repeating stops after this share of the hunt's own time. */
-const REPEATING_SHARE = 0.1
+const REPEATING_SHARE = 0.05
 
 export class FunctionCoverage {
   /** Whether any run has reached a function, by `FILE:LINE NAME`. */
