@@ -19,8 +19,12 @@ export const formatProgramError = (code: number, text: string): string => `error
 
 export const isProgramError = (error: string): boolean => /^error \d+:/.test(error)
 
-/** The error of a step of a visit that has got an answer. */
-export const formatStepError = (status: number, message: string): string => `${status} (${message})`
+/** The error of a step of a visit that has got an answer. @param earlierWrites those that were acknowledged */
+export const formatStepError = (status: number | undefined, message: string, earlierWrites = 0): string =>
+  `${status ?? 'no answer'}${earlierWrites > 0 ? ` to write ${earlierWrites + 1}` : ''} (${message})`
+
+export const readEarlierWrites = (error: string): number =>
+  Number(/^(?:\d{3}|no answer) to write (\d+) \(/.exec(error)?.[1] ?? 1) - 1
 
 /** NaN unless the status is that of a failure. */
 export const readStepStatus = (error: string): number => Number(/^[45]\d\d\b/.exec(error)?.[0])

@@ -16,7 +16,7 @@ export const adviceForMistakes: Readonly<Record<Mistake, string>> = {
     'In a test file, pass the body as an object: app.post encodes it as JSON.',
   'server-error': "The service fails on every such request. Its log, in the run's folder under logs/, should say why.",
   'unpublished-address':
-    'schism publishes no ports and no names on this machine. Call the service through "app", as in app.post(\'/orders\'), or give ' +
+    'schism publishes no ports and no names on this machine. Call the service by its name, as in http://api:3000/orders, or give ' +
     'your driver app.address(SERVICE).',
   'setup-too-early':
     "The services behind a proxy may still be starting. Give them health checks, or give the test ready: (app) => app.get('/').",

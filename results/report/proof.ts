@@ -194,8 +194,10 @@ export const actionView = (history: History, operation: Operation, width: number
     return operationView(history, operation, width)
   const result = outcome === 'ok' ? completion!.value : null
   // The answer to a step of a visit also has notes for the search.
-  const { $uses, $hasIdempotencyKey, ...answer } = fieldsOf(result)
-  const parts = [invoke.value, $uses || $hasIdempotencyKey ? answer : result].filter((part) => part != null)
+  const { $uses, $hasIdempotencyKey, $earlierWrites, ...answer } = fieldsOf(result)
+  const parts = [invoke.value, $uses || $hasIdempotencyKey || $earlierWrites ? answer : result].filter(
+    (part) => part != null,
+  )
   const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
   return { ...operationView(history, operation, width), value }
 }

@@ -10,9 +10,12 @@ import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { OutsideHosts } from './outside.ts'
+import type { NotedRequest, RoutedCall } from './own-client.ts'
 import { createRouter, type Route } from './router.ts'
+import { INDEFINITE_STATUS, isRefusal, isSafe } from './statuses.ts'
 import type { App, RequestHeaders } from './types.ts'
 import type { WriteRequest } from './visit/keys.ts'
+import type { StepWrites } from './visit/writes.ts'
 
 export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly target: Target
@@ -29,20 +32,15 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly foundUrls?: Set<string>
   /** May change a request that writes, before it is sent. */
   readonly onWrite?: (request: WriteRequest) => void
+  /** In a step, a write waits for its turn. */
+  readonly writes?: StepWrites
   /** Called when the test asks for an address, which only a driver needs. */
   onAddress(): void
 }
 
-/** A server or a proxy answers so if it has given up on a request that may still run. */
-const INDEFINITE_STATUS = [408, 499]
 /** An outage may cause these refusals too: a session or a route is gone, or a limit is reached. */
 const OUTAGE_STATUS = [401, 403, 404, 429]
 const MAX_QUOTE = 200
-
-export const isRefusal = (status: number): boolean =>
-  status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
-
-const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
 
 const parseBody = (text: string, type: string | null): unknown => {
   if (text === '') return null
@@ -71,12 +69,12 @@ const encodeBody = (body: unknown, headers: Headers): NonNullable<RequestInit['b
 }
 
 /** One call of an action, a query or a hook. */
-export class AppCall {
+export class AppCall implements RoutedCall {
   readonly app: App
   /** The steps so far that may have changed something. A refusal is certain only if there was no other. */
   private writes = 0
   httpWrites = 0
-  /** The status of its write, or else of its last request. */
+  /** The status of its last write, or else of its last request. */
   status: number | undefined
   /** The requests that have not ended. */
   pending = 0
@@ -87,6 +85,8 @@ export class AppCall {
   private requests = 0
   private readonly unknownUrls: string[] = []
   private readonly methods = new WeakMap<Response, string>()
+  /** The method of the last request of the team's own client. */
+  private ownMethod: string | undefined
 
   constructor(private readonly context: CallContext) {
     this.app = this.createApp('')
@@ -148,7 +148,7 @@ export class AppCall {
   /** Returns the body of a successful response. @throws Refused if the whole call certainly had no effect */
   async readResponse(response: Response): Promise<unknown> {
     const { status, ok, url, redirected, headers } = response
-    const method = this.methods.get(response)
+    const method = this.methods.get(response) ?? this.ownMethod
     const text = await response.text()
     if (ok) return parseBody(text, headers.get('content-type'))
     if (this.context.isVisit && status < 400) return { location: headers.get('location') }
@@ -159,6 +159,48 @@ export class AppCall {
     const refusal = new Refused(answer)
     if (!OUTAGE_STATUS.includes(status)) this.objection = refusal
     throw refusal
+  }
+
+  noteOwnRequest(method: string, url: URL): ReturnType<RoutedCall['noteOwnRequest']> {
+    if (this.findContainers(url.hostname).length === 0) return undefined
+    const endpoint = this.findEndpoint(url.hostname, Number(url.port) || (url.protocol === 'https:' ? 443 : 80))
+    const { end, ...noted } = this.noteRequest(method, url)
+    let hasEnded = false
+    this.ownMethod = method
+    this.pending++
+    return {
+      ...noted,
+      endpoint,
+      end: (status) => {
+        this.mayHaveFailed ||= status === undefined
+        if (hasEnded) return
+        hasEnded = true
+        this.pending--
+        end(status)
+      },
+    }
+  }
+
+  private noteRequest(method: string, { hostname, pathname }: URL): NotedRequest {
+    const { foundUrls, onWrite, writes } = this.context
+    const isWrite = !isSafe(method)
+    const setsStatus = isWrite || this.httpWrites === 0
+    const answered = Promise.withResolvers<number | undefined>()
+    this.requests++
+    this.writes += Number(isWrite)
+    this.httpWrites += Number(isWrite)
+    const turn = Promise.resolve(isWrite ? writes?.awaitTurn(answered.promise) : undefined).then(() => {
+      if (setsStatus) this.status = undefined
+    })
+    const end = (status?: number): void => {
+      answered.resolve(status)
+      if (status === undefined) return
+      if (setsStatus && (isWrite || this.httpWrites === 0)) this.status = status
+      if (status < 300 && /^(GET|HEAD|DELETE)$/.test(method)) foundUrls?.add(hostname + pathname)
+      if (status === 404 && !foundUrls?.has(hostname + pathname)) this.unknownUrls.push(`${method} ${pathname}`)
+      this.mayHaveFailed ||= status >= 500 || INDEFINITE_STATUS.includes(status)
+    }
+    return { turn, change: isWrite ? onWrite : undefined, end }
   }
 
   /** Also handles the request's error, which would end the process if the action forgot to wait for it. */
@@ -197,17 +239,13 @@ export class AppCall {
   private async fetch(user: string, url: string, init: RequestInit = {}): Promise<Response> {
     const method = (init.method ?? 'GET').toUpperCase()
     const { parsed, endpoint } = this.resolve(url)
-    if (!isSafe(method)) this.writes++
-    this.requests++
-    const setsStatus = !isSafe(method) || this.httpWrites === 0
-    this.httpWrites += Number(!isSafe(method))
-    if (setsStatus) this.status = undefined
     const signal = AbortSignal.any([this.context.signal, ...(init.signal ? [init.signal] : [])])
     const headers = new Headers(init.headers)
     for (const [name, value] of Object.entries(this.context.headers))
       if (!headers.has(name)) headers.set(name, String(value))
     const request = { url: parsed, headers, body: init.body }
-    if (!isSafe(method)) this.context.onWrite?.(request)
+    const { turn, change, end } = this.noteRequest(method, parsed)
+    change?.(request)
     const host = headers.get('host') ?? parsed.host
     const findRoute = (origin: URL): Route =>
       origin.origin === parsed.origin || origin.host === host
@@ -218,15 +256,15 @@ export class AppCall {
           }
     const dispatcher = createRouter(findRoute, this.context.findJar?.(user))
     const redirect = this.context.isVisit && !isSafe(method) ? 'manual' : 'follow'
-    const response = await fetch(parsed, { redirect, ...init, body: request.body ?? null, headers, signal, dispatcher })
-    this.methods.set(response, method)
-    if (setsStatus) this.status = response.status
-    const { foundUrls } = this.context
-    const place = parsed.hostname + parsed.pathname
-    if (response.ok && /^(GET|HEAD|DELETE)$/.test(method)) foundUrls?.add(place)
-    if (response.status === 404 && !foundUrls?.has(place)) this.unknownUrls.push(`${method} ${parsed.pathname}`)
-    this.mayHaveFailed ||= response.status >= 500 || INDEFINITE_STATUS.includes(response.status)
-    return response
+    await turn
+    let response: Response | undefined
+    try {
+      response = await fetch(parsed, { redirect, ...init, body: request.body ?? null, headers, signal, dispatcher })
+      this.methods.set(response, method)
+      return response
+    } finally {
+      end(response?.status)
+    }
   }
 
   private resolve(given: string): { readonly parsed: URL; readonly endpoint: Endpoint } {
@@ -244,11 +282,15 @@ export class AppCall {
     }
   }
 
+  private findContainers(service: string): NonNullable<Target['containers']> {
+    const { containers = [] } = this.context.target
+    return containers.filter(({ names }) => names.some((one) => one.toLowerCase() === service.toLowerCase()))
+  }
+
   private findEndpoint(service: string, port: number | undefined): Endpoint {
     const { target, clientNumber } = this.context
     const { containers = [] } = target
-    const wanted = service.toLowerCase()
-    const found = containers.filter(({ names }) => names.some((one) => one.toLowerCase() === wanted))
+    const found = this.findContainers(service)
     const own = found.find(({ node }) => node.name === target.node.name)
     const chosen = own ?? found[clientNumber % found.length]
     if (chosen === undefined) {

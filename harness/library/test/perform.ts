@@ -3,6 +3,7 @@ import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, messageOf } from '../../base/errors.ts'
 import { describeErrorLocation } from '../../base/source-places.ts'
 import { AppCall, type CallContext } from './app.ts'
+import { withOwnClients } from './own-client.ts'
 import type { App } from './types.ts'
 
 /** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
@@ -34,7 +35,7 @@ const explainTypeError = ({ message }: Error, isPending: boolean): string => {
 export const perform = async <T>(place: string, context: CallContext, work: (app: App, call: AppCall) => T) => {
   const call = new AppCall(context)
   try {
-    const result = await work(call.app, call)
+    const result = await withOwnClients(call, () => work(call.app, call))
     if (call.pending > 0)
       throw new BrokenClient('it returned while a request was under way; expected an await for each')
     return result instanceof Response ? await call.readResponse(result) : result

@@ -13,13 +13,16 @@ export interface Route {
  * Node's own undici keeps its connections here. The package would be a second copy, and takes long to load on virtual
  * time.
  */
-const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.2')
+export const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.2')
 
-/** Calls `keep` with each `Set-Cookie` header of the answer that a handler gets. */
-const onCookies = (handler: Dispatcher.DispatchHandler, keep: (text: string) => unknown): void => {
+/** Calls `see` with the status and the `Set-Cookie` headers of the answer that a handler gets. */
+export const onAnswer = (
+  handler: Dispatcher.DispatchHandler,
+  see: (status: number, cookies: readonly string[]) => unknown,
+): void => {
   const { onResponseStart } = handler
   handler.onResponseStart = function (controller, status, headers, statusText) {
-    for (const text of [headers['set-cookie'] ?? []].flat()) keep(text)
+    see(status, [headers['set-cookie'] ?? []].flat())
     onResponseStart!.call(this, controller, status, headers, statusText)
   }
 }
@@ -43,7 +46,7 @@ export const createRouter = (
       const url = `${origin.protocol}//${host}${options.path}`
       const cookie = [headers.cookie, jar.getCookieStringSync(url)].filter(Boolean).join('; ')
       if (cookie !== '') headers.cookie = cookie
-      onCookies(handler, (text) => jar.setCookieSync(text, url, { ignoreError: true }))
+      onAnswer(handler, (_, cookies) => cookies.map((text) => jar.setCookieSync(text, url, { ignoreError: true })))
     }
     const shared: Dispatcher = Reflect.get(globalThis, GLOBAL_DISPATCHER)
     // With HTTP/2, all clients would share one connection, and an answer that is cut off could look complete.

@@ -77,7 +77,7 @@ export type Untyped = ReturnType<typeof JSON.parse>
 
 /**
  * A step or a read of a visit. It returns JSON, and gets the results of the earlier steps by their names. If it asks
- * for a result that this run lacks, it is left out. A step sends at most one request that writes.
+ * for a result that this run lacks, it is left out. Its writes are sent one at a time, and each is atomic by itself.
  */
 export type Step<Setup = unknown, Client = unknown> = (app: App<Setup, Client>, results: Untyped) => unknown
 

@@ -11,7 +11,8 @@ import { findObservations, readEpisodes } from '../../../shared/fault-events.ts'
 import { LISTS, listOperations, quoteValue } from '../calls.ts'
 import { excuseAllowed, excuseMasked, withIgnoredFields } from './excuses.ts'
 import type { View, VisitSettings } from './orders.ts'
-import { endsBefore, listOrders, NO_ANSWER, NOT_SENT, readAnswer, readView, toSerialCalls } from './orders.ts'
+import { endsBefore, NO_ANSWER, NOT_SENT, readAnswer, readPart, readView, toSerialCalls } from './orders.ts'
+import { listSplitOrders, listWholeOrders } from './parts.ts'
 import { NoiseLearner } from './patterns.ts'
 import { judgeLateReads } from './recovery.ts'
 import type { Fit, ReferenceResult, WithReferences } from './references.ts'
@@ -45,7 +46,12 @@ const MAX_ORDERS = 24
 const SHOWN_DIFFERENCES = 3
 
 const describeCalls = (calls: readonly Operation[], answers: View['answers']): string =>
-  calls.map(({ invoke }, nth) => `${invoke.f} gets ${formatStatus(answers[nth]!)}`).join(' and ')
+  calls
+    .map((call, nth) => {
+      const until = readPart(call)?.until
+      return `${call.invoke.f} ${until ? `stops after write ${until}` : `gets ${formatStatus(answers[nth]!)}`}`
+    })
+    .join(' and ')
 
 const listSome = (differences: readonly string[]): string => {
   const more = differences.length - SHOWN_DIFFERENCES
@@ -79,7 +85,7 @@ class VisitJudge {
     // Only a run that seems wrong pays for further references.
     for (const isThorough of [false, true]) {
       fits.length = 0
-      for (const order of listOrders(this.calls)) {
+      for (const order of this.listOrders(fits)) {
         if (fits.length === MAX_ORDERS) return { valid: 'unknown', reason: `its calls have over ${MAX_ORDERS} orders` }
         const [calmer, paced] = isThorough ? [[...USUAL, ...late], this.listPacedVariants(order)] : [USUAL, []]
         const fit = yield* this.fit(order, [...calmer, ...paced])
@@ -97,6 +103,15 @@ class VisitJudge {
     const verdict = this.judgeMismatch(fits, isUndisturbed)
     const random = verdict.valid === false && (yield* this.findFitWithOtherSeeds(fits))
     return random ? yield* this.pass(random, isUndisturbed) : verdict
+  }
+
+  /** @param fits gets the fit of each order before the next one is asked for */
+  private *listOrders(fits: readonly Fit[]): Generator<readonly Operation[]> {
+    yield* listWholeOrders(this.calls)
+    const counts = fits.flatMap(({ order, reference }) =>
+      order.map(({ invoke }, nth) => [invoke.f, reference.answers[nth]?.$earlierWrites ?? 0] as const),
+    )
+    yield* listSplitOrders(this.calls, new Map(counts.toSorted(([, a], [, b]) => a - b)))
   }
 
   /** A job may have legal states between its start and its end. Only the user can tell them from a race. */
@@ -283,14 +298,15 @@ class VisitJudge {
     const type = this.chooseRule(fits)
     const disturbed = this.listDisturbed()
     const explain = ({ order, reference, answers, reads }: Fit): string => {
-      const own = order.filter((call) => disturbed.includes(call))
+      const own = order.filter((call) => disturbed.some(({ invoke }) => invoke.index === call.invoke.index))
       const said = describeCalls(own, reference.answers.slice(-own.length))
       const how = `${own[1] ? 'One after the other' : 'Undisturbed'}, ${said}. Compared with that`
       const differences = reads.length > 0 ? listSome(reads) : `${listSome(answers)}; the reads agree`
       return `${own[0] ? how : 'Compared with no such call'}, ${differences}`
     }
     // Only the whole effect of a call shows which part is missing.
-    const countCalls = ({ order }: Fit) => (type === 'partial-effect' ? order.length : 0)
+    const countCalls = ({ order }: Fit) =>
+      type === 'partial-effect' ? order.filter((call) => readPart(call)?.until === undefined).length : 0
     const sorted = fits.toSorted((a, b) => countCalls(b) - countCalls(a) || countDifferences(a) - countDifferences(b))
     const [nearest, ...others] = new Set(sorted.map(explain))
     const what = describeCalls(disturbed, disturbed.map(readAnswer)) || 'no step is called'

@@ -2,7 +2,7 @@
 
 import type { History, Operation } from '../../../core/history/history.ts'
 import { fieldsOf, formatValue } from '../../../core/js-values.ts'
-import { readStepStatus } from '../../../core/operation-errors.ts'
+import { readEarlierWrites, readStepStatus } from '../../../core/operation-errors.ts'
 import { findPhaseStart } from '../../../run/phases.ts'
 import { listOperations } from '../calls.ts'
 
@@ -14,6 +14,8 @@ export interface Answer {
   /** The earlier steps whose results it has used. */
   readonly $uses?: readonly string[]
   readonly $hasIdempotencyKey?: true
+  /** How many writes were acknowledged before its last one. */
+  readonly $earlierWrites?: number
 }
 
 /** The status of a step or a read that needs the result of a step which has none. */
@@ -31,6 +33,8 @@ export type StepInput = {
   readonly isUnheard?: true
   /** Replaces its idempotency key: by that of the step's other calls, or by one that they do not have. */
   readonly key?: 'same' | 'new'
+  /** Begins or resumes the call with this `id`, and holds it when `until` of its writes are done (`parts.ts`). */
+  readonly part?: { readonly id: number; readonly until?: number }
 } | null
 
 export interface SerialCall {
@@ -70,8 +74,10 @@ export interface VisitSettings extends VisitNames {
 
 export const readAnswer = ({ outcome, completion }: Operation): View['answers'][number] => {
   const { error = '', value } = completion ?? {}
+  const $earlierWrites = readEarlierWrites(error)
   // A success whose body has broken off is no answer.
-  if (outcome === 'info' || error !== '') return { isOk: false, status: readStepStatus(error) || NO_ANSWER }
+  if (outcome === 'info' || error !== '')
+    return { isOk: false, status: readStepStatus(error) || NO_ANSWER, ...($earlierWrites > 0 && { $earlierWrites }) }
   const { $uses: _, $hasIdempotencyKey, ...answer }: Answer = fieldsOf(value)
   return { isOk: outcome === 'ok', ...answer }
 }
@@ -111,6 +117,11 @@ export const readLateReads = (history: History, { name }: VisitNames): Pick<View
   return { late, watchedS: afterS }
 }
 
+export const readPart = ({ invoke }: Operation): NonNullable<StepInput>['part'] => (invoke.value as StepInput)?.part
+
+const isEarlierPart = (one: Operation, other: Operation): boolean =>
+  one.invoke.index === other.invoke.index && (readPart(one)?.until ?? Infinity) < (readPart(other)?.until ?? Infinity)
+
 export const endsBefore = (one: Operation, other: Operation): boolean =>
   (one.completion?.index ?? Infinity) < other.invoke.index
 
@@ -119,7 +130,8 @@ export const endsBefore = (one: Operation, other: Operation): boolean =>
  * with an unknown outcome may act at any later time.
  */
 export function* listOrders(calls: readonly Operation[]): Generator<readonly Operation[]> {
-  const mustPrecede = (one: Operation, other: Operation) => one.outcome !== 'info' && endsBefore(one, other)
+  const mustPrecede = (one: Operation, other: Operation) =>
+    isEarlierPart(one, other) || (one.outcome !== 'info' && endsBefore(one, other))
   // A call that succeeds has usually won the race, so such orders come first.
   for (const next of calls.toSorted((a, b) => Number(b.outcome === 'ok') - Number(a.outcome === 'ok'))) {
     if (calls.some((one) => one.outcome === 'ok' && mustPrecede(one, next))) continue
@@ -138,7 +150,8 @@ export const toSerialCalls = (order: readonly Operation[], steps: readonly strin
     const late = earlier.filter((one) => !endsBefore(one, call) && steps.indexOf(one.invoke.f) < steps.indexOf(f))
     const isUnheard = !heard.includes(call) && earlier.every(({ invoke }) => invoke.f !== f)
     const value = { ...(late[0] && { without: late.map(({ invoke }) => invoke.f) }), ...(isUnheard && { isUnheard }) }
-    const { key } = (call.invoke.value as StepInput) ?? {}
-    return { f, node, value: late[0] || isUnheard || key ? { ...value, ...(key && { key }) } : null }
+    const { key, part } = (call.invoke.value as StepInput) ?? {}
+    const input = { ...value, ...(key && { key }), ...(part && { part }) }
+    return { f, node, value: Object.keys(input).length > 0 ? input : null }
   })
 }

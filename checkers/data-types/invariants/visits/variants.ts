@@ -28,10 +28,16 @@ const REPETITION_PAUSE_S = 5
 export const isRepetition = (calls: readonly Pick<SerialCall, 'f'>[], nth: number): boolean =>
   calls.slice(0, nth).some(({ f }) => f === calls[nth]?.f)
 
+/** The client of a step that is held may have a timeout of its own, so no call waits long meanwhile. */
+const mayWait = (calls: readonly SerialCall[], nth: number): boolean =>
+  calls.slice(0, nth).every(({ value }) => value?.part === undefined)
+
 const defineVariant =
   (pauseS: number, seedOffset = 0, lastS = pauseS): Variant =>
   (calls) => {
-    const pausesS = calls.map((_, nth) => pauseS + (isRepetition(calls, nth) ? REPETITION_PAUSE_S : 0))
+    const pausesS = calls.map(
+      (_, nth) => pauseS + (isRepetition(calls, nth) && mayWait(calls, nth) ? REPETITION_PAUSE_S : 0),
+    )
     return { calls, pausesS: [...pausesS, lastS], seedOffset }
   }
 

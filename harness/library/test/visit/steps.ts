@@ -10,11 +10,13 @@ import {
 } from '../../../../checkers/data-types/invariants/visits/orders.ts'
 import { BrokenClient, DefiniteError, messageOf, Refused } from '../../../base/errors.ts'
 import { formatDidYouMean } from '../../../base/suggestion.ts'
-import { type AppCall, type CallContext, isRefusal } from '../app.ts'
+import type { AppCall, CallContext } from '../app.ts'
 import { isAssertionError } from '../checks.ts'
 import { perform, requireJson } from '../perform.ts'
+import { isRefusal } from '../statuses.ts'
 import type { Step, TestDefinition } from '../types.ts'
 import { replaceKeys, StepKeys, type WriteRequest } from './keys.ts'
+import { StepWrites } from './writes.ts'
 
 /** A pool may need a few requests to find its broken connections. */
 const READ_ATTEMPTS = 4
@@ -27,12 +29,28 @@ interface Success {
   readonly cookies: ReadonlyMap<string, string>
 }
 
+/** How a function of a step or a read has ended. */
+interface Attempt extends Partial<Pick<Success, 'result'>>, Pick<Success, 'cookies'> {
+  readonly error?: unknown
+  readonly call: AppCall
+  readonly $uses: readonly string[]
+}
+
+interface BegunStep {
+  readonly writes: StepWrites
+  /** The idempotency keys that it has written. */
+  readonly keys: readonly string[]
+  readonly end: Promise<Attempt>
+}
+
 class MissingResult extends Error {}
 
 export class VisitSteps {
   private readonly names: readonly string[]
   private readonly successes = new Map<string, Success>()
   private readonly keys = new StepKeys()
+  /** The calls that a reference makes in parts. */
+  private readonly held = new Map<number, BegunStep>()
 
   /** @param cookies those that `setup` has got */
   constructor(
@@ -45,26 +63,39 @@ export class VisitSteps {
 
   /** @throws Refused with an `Answer`; any other error stands for an unknown outcome */
   async callStep(name: string, input: StepInput, context: CallContext): Promise<Answer> {
-    const earlier = this.names.slice(0, this.names.indexOf(name))
-    let keys = 0
-    const onWrite = (request: WriteRequest): void =>
-      replaceKeys(request, (written) => this.keys.choose(`${name} ${keys++}`, input?.key, written))
-    const step = this.test.visit![name]!
-    const made = await this.attempt(`visit.${name}`, step, { ...context, onWrite }, earlier, input?.without)
+    const { id, until = Infinity } = input?.part ?? {}
+    const begin = (): BegunStep => this.begin(name, input, context)
+    const { writes, keys, end } = id === undefined ? begin() : this.held.getOrInsertComputed(id, begin)
+    const made = await Promise.race([end, writes.allow(until)])
+    if (made === undefined) return {}
     const { call, result, error, cookies, $uses } = made
-    if (call.httpWrites > 1)
-      throw new BrokenClient(`visit.${name}: found ${call.httpWrites} requests that write; expected a step for each`)
     const { status } = call
+    const earlier = writes.earlier > 0 && { $earlierWrites: writes.earlier }
     if (error instanceof MissingResult && call.httpWrites === 0) throw new Refused({ status: NOT_SENT })
     const body = error instanceof Refused ? error.value : (result ?? (error && messageOf(error)))
-    if (isRefusal(status ?? 0)) throw new Refused({ status, body })
-    if (error instanceof Refused) throw new Refused({ status: 'a refusal', body })
-    if (error instanceof DefiniteError || isAssertionError(error)) throw error
+    const isRefused = isRefusal(status ?? 0) || error instanceof Refused
+    // A client that retries may be refused because its first attempt has succeeded.
+    if (isRefused && !writes.hasUnknown)
+      throw new Refused({ status: isRefusal(status ?? 0) ? status : 'a refusal', body, ...earlier })
+    if ((error instanceof DefiniteError && !isRefused) || isAssertionError(error)) throw error
     if (error !== undefined || status! >= 400)
-      throw status ? new Error(formatStepError(status, messageOf(error ?? ''))) : error
+      throw status || earlier ? new Error(formatStepError(status, messageOf(error ?? ''), writes.earlier)) : error
     if (!input?.isUnheard && !this.successes.has(name)) this.successes.set(name, { result, cookies })
-    const notes = { ...($uses[0] && { $uses }), ...(keys > 0 && ({ $hasIdempotencyKey: true } as const)) }
-    return { ...(status && { status }), body: result, ...notes }
+    const notes = { ...($uses[0] && { $uses }), ...(keys.length > 0 && ({ $hasIdempotencyKey: true } as const)) }
+    return { ...(status && { status }), body: result, ...notes, ...earlier }
+  }
+
+  private begin(name: string, input: StepInput, context: CallContext): BegunStep {
+    const earlier = this.names.slice(0, this.names.indexOf(name))
+    const keys: string[] = []
+    // A client that retries sends its key again, and must get the same replacement.
+    const replace = (written: string): string => {
+      if (!keys.includes(written)) keys.push(written)
+      return this.keys.choose(`${name} ${keys.indexOf(written)}`, input?.key, written)
+    }
+    const writes = new StepWrites()
+    const own = { ...context, writes, onWrite: (request: WriteRequest) => replaceKeys(request, replace) }
+    return { writes, keys, end: this.attempt(`visit.${name}`, this.test.visit![name]!, own, earlier, input?.without) }
   }
 
   async readAll(context: CallContext): Promise<Record<string, Answer>> {
@@ -95,7 +126,7 @@ export class VisitSteps {
     context: CallContext,
     earlier: readonly string[],
     without: readonly string[] = [],
-  ) {
+  ): Promise<Attempt> {
     const heard = earlier.filter((name) => this.successes.has(name) && !without.includes(name))
     const used = new Set<string>()
     const get = (_: object, name: string): unknown => {
