@@ -106,7 +106,8 @@ const compareBag = (patterns: readonly Pattern[], items: readonly unknown[], pat
 export const compare = (comparison: Comparison): readonly Difference[] => {
   const { pattern, value, path } = comparison
   const whole = () => [toDifference(comparison)]
-  if (typeOf(value) !== typeOf(pattern.example) || isPlaceholder(`${value}`, pattern)) return whole()
+  const isLeaf = typeof value !== 'object' || value === null
+  if (typeOf(value) !== typeOf(pattern.example) || (isLeaf && isPlaceholder(`${value}`, pattern))) return whole()
   if (pattern.kind === 'same') return value === pattern.example ? [] : whole()
   if (Array.isArray(value) && 'items' in pattern && (pattern.kind === 'bag' || value.length !== pattern.items.length))
     return compareBag(pattern.items, value, path)

@@ -75,6 +75,11 @@ test('each run fits the pattern that it has helped to make', async () =>
     }),
   ))
 
+test('an answer may have a field named toString', () =>
+  expect(
+    compare({ pattern: new NoiseLearner().learn([{ toString: 1 }], 'x'), value: { toString: 1 }, path: 'x' }),
+  ).toEqual([]))
+
 test('rows that refer to each other fit exactly if some renaming makes them equal', async () => {
   const id = fc.integer({ min: 0, max: 2 })
   const edges = fc.array(fc.tuple(id, id), { minLength: 3, maxLength: 3 })
