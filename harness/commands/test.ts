@@ -3,6 +3,7 @@
 import type { BackendName } from '../../results/contracts/backends.ts'
 import { testsProgram } from '../../results/contracts/backends.ts'
 import { MAX_SEED } from '../../results/contracts/run-parameters.ts'
+import { labelled } from '../../results/report/render/lines.ts'
 import { planOnBackend, toRunRequirements } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
@@ -10,6 +11,7 @@ import type { RunResult } from '../executor/executor.ts'
 import type { Job, TestJob } from '../executor/job.ts'
 import { planRun } from '../run/plan.ts'
 import { deriveRunRequirements, makeRequest, parseParameters } from '../run/request.ts'
+import { listVisitOptions } from '../targets/test-file.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
@@ -46,13 +48,21 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const fallback = needsTrial ? await findFallback(first.run, toRunRequirements(first.run, system), context) : undefined
   const { request, run } = fallback === undefined ? first : plan(fallback, () => {})
   const onViolation = chooseOnViolation(asked, run.backend, context)
-  const planNth = (nth: number) => planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
+  // A plan names the steps of one visit.
+  const visits = planFile ? [{}] : listVisitOptions(system.catalog.workloads.get(run.workload)!, options)
+  const planNth = (nth: number) => {
+    const seed = (request.seed + Math.floor(nth / visits.length)) % (MAX_SEED + 1)
+    return planRun(
+      { ...request, seed, options: { ...request.options, ...visits[nth % visits.length] } },
+      system.catalog,
+    )
+  }
   for (const name of parameters.faults ?? [])
     if (testsProgram(run) && run.nodes === 1 && !run.faults.includes(name))
       warn(`${name} is left out: a single node has no links to other nodes`)
   const jobs = function* (): Generator<Job> {
-    for (let nth = 0; nth < count; nth++) {
-      const spec = nth === 0 ? run : planNth(nth)
+    for (let nth = 0; nth < count * visits.length; nth++) {
+      const spec = nth === 0 && visits.length === 1 ? run : planNth(nth)
       yield {
         kind: 'test',
         spec,
@@ -64,7 +74,16 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
     }
   }
   for (const remark of system.remarks) printLine(remark)
-  return { command: 'test', run, jobs: jobs(), count, budgetMs, review: describeKept }
+  const batch = { command: 'test', run, jobs: jobs(), count: count * visits.length, budgetMs } as const
+  return visits.length > 1 ? { ...batch, isExact: true, review: describeVisits } : { ...batch, review: describeKept }
+}
+
+/** The report shows only the worst run. */
+const describeVisits = (results: readonly RunResult[]): BatchReview => {
+  const lines = [...Map.groupBy(results, ({ verdict }) => verdict.outcome)].map(
+    ([outcome, runs]) => `${outcome}: ${[...new Set(runs.flatMap(({ run }) => run?.options.visit ?? []))].join(', ')}`,
+  )
+  return { lines: labelled('visits', lines), json: {}, reasons: [] }
 }
 
 /** Decides what a run does when it finds a violation. @throws UsageError if the backend does not support the request */

@@ -55,6 +55,8 @@ export interface SetupRequest<O extends Options = Options> {
   readonly dataType: DataType
   /** A number that is derived from the seed of the run. */
   readonly seed: number
+  /** The run's visit, if its test has several. */
+  readonly visit?: string
 }
 
 /** What a system has created for one run. */

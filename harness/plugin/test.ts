@@ -1,5 +1,5 @@
 /** A user's test of an application, as `defineTest` of `schism/test` returns it. */
-import type { OptionDeclaration } from '../../checkers/core/options.ts'
+import type { ChoiceOption, OptionDeclaration } from '../../checkers/core/options.ts'
 import type { RunParameters } from '../../results/contracts/run-parameters.ts'
 import type { ComposeSystem } from '../../results/contracts/user-system.ts'
 import type { Protocol } from './protocol.ts'
@@ -25,8 +25,14 @@ export interface Test extends Workload {
   /** The defaults of a single run, where they differ from those of other tests. */
   readonly defaults?: Partial<RunParameters>
   readonly needs?: BackendNeeds
-  readonly options: { readonly settle: OptionDeclaration & { type: 'duration'; default: number } }
+  readonly options: {
+    readonly settle: OptionDeclaration & { type: 'duration'; default: number }
+    /** Present if the test has `visits`. Each run makes one of them. */
+    readonly visit?: ChoiceOption
+  }
   readonly hasOwnSettleTime: boolean
   readonly outsideHosts: readonly string[]
   readonly protocol: Protocol
+  /** The same test with other `visits`. `schism init` tries its drafts with it. */
+  withVisits(visits: Readonly<Record<string, object>>): Test
 }

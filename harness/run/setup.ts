@@ -58,7 +58,8 @@ export const setUpSystem = async (
   if (system.setUp === undefined) return undefined
   const shared = describeClientContext(cluster, system, run, undefined)
   const contexts = listServingNodes(cluster).map((node) => ({ ...shared, node }))
-  const request = { contexts, dataType, seed: random(run.seed).fork('setup').seed }
+  const { visit } = run.options
+  const request = { contexts, dataType, seed: random(run.seed).fork('setup').seed, ...(visit && { visit }) }
   try {
     if (system.runsTestTemplate) await awaitSetupRecord(cluster, signal)
     const setup = await (cluster.setUp ?? system.setUp)(request, signal)

@@ -6,7 +6,9 @@ import type { RunParameters } from '../../results/contracts/run-parameters.ts'
 import { type ComposeSystem, mapPaths } from '../../results/contracts/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { collectErrorMessages, UsageError } from '../base/errors.ts'
+import type { OptionTexts } from '../plugin/options.ts'
 import type { Test } from '../plugin/test.ts'
+import type { Workload } from '../plugin/workload.ts'
 
 /** Test runners would take a file named `*.test.ts` for their own. */
 const TEST_FILE = /\.schism\.[cm]?[jt]s$/
@@ -48,6 +50,15 @@ export const suggestTestFile = (): string => {
   return near.length === 0 ? '' : `; did you mean ${JSON.stringify(near[0])}?`
 }
 
+/** The options that choose each visit of a test. One empty entry if there is no choice, or if the user has made it. */
+export const listVisitOptions = (
+  { isVisit, options: { visit } }: Workload,
+  given: OptionTexts,
+): readonly OptionTexts[] =>
+  isVisit && visit?.type === 'choice' && given.visit === undefined
+    ? visit.choices.map((name) => ({ visit: name }))
+    : [{}]
+
 /** The compose system of a test, with paths that lead there from the working folder. */
 export const describeTestServices = ({ services }: Test, file: string): ComposeSystem => {
   const move = (path: string): string => (isAbsolute(path) ? path : join(dirname(file), path))
@@ -61,7 +72,7 @@ export const describeTestServices = ({ services }: Test, file: string): ComposeS
 export const withTimeForJobs = (catalog: Catalog, test: Test, periodMs?: number): Catalog => {
   if (periodMs === undefined || test.hasOwnSettleTime) return catalog
   const { settle } = test.options
-  const options = { settle: { ...settle, default: settle.default + periodMs } }
+  const options = { ...test.options, settle: { ...settle, default: settle.default + periodMs } }
   const workload = { ...catalog.workloads.get(TEST_WORKLOAD)!, options }
   return { ...catalog, workloads: new Map([...catalog.workloads, [TEST_WORKLOAD, workload]]) }
 }

@@ -91,7 +91,11 @@ class TestClients {
   private readonly foundUrls = new Set<string>()
   private steps: VisitSteps | undefined
 
-  constructor(private readonly test: TestWithActions) {
+  /** @param test that of the first visit, until a run has chosen another */
+  constructor(
+    private test: TestWithActions,
+    private readonly visits: ReadonlyMap<string, TestWithActions>,
+  ) {
     this.outside = new OutsideHosts(test.outside ?? {})
   }
 
@@ -103,7 +107,8 @@ class TestClients {
     if (result === false) throw new Error('the function "ready" of the test returned false')
   }
 
-  async setUp(target: Target, seed: number, signal: AbortSignal): Promise<RunState> {
+  async setUp(target: Target, seed: number, signal: AbortSignal, visit = ''): Promise<RunState> {
+    this.test = this.visits.get(visit) ?? this.test
     this.opened = 0
     this.explicit.clear()
     this.foundUrls.clear()
@@ -259,17 +264,17 @@ class TestClients {
   }
 }
 
-export const createTestProtocol = (test: TestWithActions): Protocol => {
-  const clients = new TestClients(test)
+export const createTestProtocol = (test: TestWithActions, visits: ReadonlyMap<string, TestWithActions>): Protocol => {
+  const clients = new TestClients(test, visits)
   return {
     summary: 'the actions of a test file',
     runs: 'actions',
     clients: { [ACTIONS]: (target) => clients.open(target) },
     claims: () => ({ [ACTIONS]: { model: 'invariants', says: 'those of the test file' } }),
     ready: (target, signal) => clients.ready(target, signal),
-    setUp: async ({ contexts, seed }, signal) => ({
+    setUp: async ({ contexts, seed, visit }, signal) => ({
       definitions: {},
-      state: await clients.setUp(contexts[0] as Target, seed, signal),
+      state: await clients.setUp(contexts[0] as Target, seed, signal, visit),
     }),
   }
 }

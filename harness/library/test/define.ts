@@ -26,12 +26,14 @@ const PARAMETERS = {
   operationTimeout: 'operationTimeoutMs',
 } as const
 const FIELDS = [
-  ...['compose', 'name', 'visit', 'reads', 'outside', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
-  ...['deadline', 'logs'],
+  ...['compose', 'name', 'visit', 'visits', 'reads', 'outside', 'actions', 'invariants', 'headers', 'cookies'],
+  ...['settle', 'deadline', 'logs'],
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),
 ]
+
+const VISIT_FIELDS = ['setup', 'headers', 'visit', 'reads', 'invariants']
 
 const describe = (found: unknown): string =>
   typeof found === 'function' ? 'a function' : (JSON.stringify(found) ?? 'nothing')
@@ -111,6 +113,32 @@ const checkInvariants = ({ actions, invariants = {} }: TestWithActions): void =>
   }
 }
 
+const complete = (definition: TestDefinition): TestWithActions => {
+  checkFields(definition)
+  const test = withActions(definition)
+  for (const check of [checkActions, checkInvariants]) check(test)
+  return test
+}
+
+/** Makes a whole test of each of the `visits`. */
+const completeVisits = (test: TestDefinition): ReadonlyMap<string, TestWithActions> => {
+  const { visits, visit } = test
+  if (visits === undefined) return new Map()
+  if (visit !== undefined) throw new UsageError('found visit and visits; expected only one of them')
+  expect(isRecord(visits) && Object.keys(visits).length > 0, 'visits', 'at least one by its name', visits)
+  const entries = Object.entries(visits).map(([name, own]) => {
+    expect(/^\p{L}[\p{L}\d_-]*$/u.test(name), 'visits', 'a name of letters, digits, - and _', name)
+    expect(isRecord(own) && 'visit' in own, `visits.${name}`, '{ visit, reads }', own)
+    refuseUnknown(`visits.${name}: `, own, VISIT_FIELDS)
+    try {
+      return [name, complete({ ...test, ...own })] as const
+    } catch (error) {
+      throw error instanceof UsageError ? new UsageError(`visits.${name}: ${error.message}`) : error
+    }
+  })
+  return new Map(entries)
+}
+
 const requireValue = <T>(field: string, parsed: { value: T } | { problem: string }): T => {
   if ('problem' in parsed) throw new UsageError(`${field}: ${parsed.problem}`)
   return parsed.value
@@ -150,10 +178,12 @@ const readParameters = (test: TestDefinition): Partial<RunParameters> =>
 export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
   definition: TestDefinition<Inputs, Setup, Client>,
 ): Test => {
-  checkFields(definition as unknown as TestDefinition)
-  const test = withActions(definition as unknown as TestDefinition)
-  for (const check of [checkActions, checkInvariants]) check(test)
-  const { compose, name, actions, invariants = {}, settle, deadline } = test
+  const written = definition as unknown as TestDefinition
+  checkFields(written)
+  const visits = completeVisits(written)
+  const [test = complete(written), ...others] = visits.values()
+  const choices = [...visits.keys()]
+  const { compose, name, actions, settle, deadline } = test
   const settleMs = settle && requireValue('settle', parseOption(settleOption, String(settle)))
   const deadlineMs =
     deadline === undefined ? undefined : requireValue('deadline', parseOption(settleOption, String(deadline)))
@@ -162,9 +192,15 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
   return asDefinition<Test>('test', {
     summary: 'the actions of a test file',
     client: ACTIONS,
-    safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
+    safe: [
+      ...Object.keys(actions).filter((f) => !writers.includes(f)),
+      ...new Set([test, ...others].flatMap((one) => Object.keys(one.invariants ?? {}))),
+    ],
     promises: { invariants: ['invariants'] },
-    options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
+    options: {
+      settle: { ...settleOption, default: settleMs || settleOption.default },
+      ...(choices[0] && { visit: { type: 'choice', summary: 'the visit of a run', choices, default: choices[0] } }),
+    },
     // The steps of a visit may race for files, also for those of a node behind a proxy.
     ...(test.visit && {
       isVisit: true,
@@ -176,13 +212,17 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     hasOwnSettleTime: settle !== undefined,
     plan: ({ random, options, servers = [] }) =>
       planTest(
-        test,
+        visits.get(String(options.visit)) ?? test,
         random,
         { settleMs: Math.min(Number(options.settle), deadlineMs ?? Infinity), deadlineMs },
         servers,
       ),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },
     parameters: readParameters(test),
-    protocol: createTestProtocol(test),
+    protocol: createTestProtocol(test, visits),
+    withVisits(drafts) {
+      const { visit: _, reads: __, ...shared } = written
+      return defineTest({ ...shared, visits: drafts })
+    },
   })
 }

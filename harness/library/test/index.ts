@@ -26,5 +26,6 @@ export type {
   Send,
   Step,
   TestDefinition,
+  Visit,
 } from './types.ts'
 export { type AtomicOptions, atomic } from './visit/atomic.ts'

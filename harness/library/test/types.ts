@@ -220,6 +220,11 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
   /** They show what the steps of the visit have changed. schism makes them at the end of each run. */
   readonly reads?: Readonly<Record<string, Step<Setup, Client>>>
   /**
+   * In place of `visit`: several visits by their names. One hunt searches them all. Each begins with a new system, and
+   * its fields replace those of the test.
+   */
+  readonly visits?: Readonly<Record<string, Visit>>
+  /**
    * Answers for hosts outside the compose file, such as `api.stripe.com`, on the ports 80 and 443. The services trust
    * their certificate. It needs virtual time.
    */
@@ -253,6 +258,12 @@ export interface TestDefinition<Inputs = Record<string, unknown>, Setup = unknow
   /** Promises that every effect is there this long after the last fault. A later one is then a violation. */
   readonly deadline?: Duration
 }
+
+/** One of the `visits` of a test. */
+export type Visit = Pick<
+  TestDefinition<never, Untyped, Untyped>,
+  'setup' | 'headers' | 'visit' | 'reads' | 'invariants'
+>
 
 /** The steps of a visit have become its actions. */
 export type TestWithActions = TestDefinition & Required<Pick<TestDefinition, 'actions'>>

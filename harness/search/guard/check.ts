@@ -210,7 +210,8 @@ class FindingSearch {
     const sweep = new Sweep(new Knowledge(hunt, finding.target.catalog), { weigh: (task) => this.weigh(task) })
     if (sent.length > 0 && sent.every(({ outcome }) => outcome !== 'ok'))
       this.reasons.push({ code: 'undecided', message: 'none of its calls succeeds any more, even without a fault' })
-    if (recording && !unsent) sweep.explore(sample, recording, true, listCallSets(recording.calls, plan.schedule.idle))
+    if (recording && !unsent)
+      sweep.explore(sample, recording, true, { sets: listCallSets(recording.calls, plan.schedule.idle) })
     await this.execute({
       hasEnded: () => sweep.agenda.level === undefined,
       next: () => {

@@ -1,8 +1,8 @@
 /**
  * Short runs of one configuration after another, because many bugs need only the right workload and options.
  *
- * 1. Each workload gets a *sample* without faults. So do the options that an untested rule asks for, and one replica
- *    alone, whose lost data no peer can repair.
+ * 1. Each workload and each visit gets a *sample* without faults. So do the options that an untested rule asks for,
+ *    and one replica alone, whose lost data no peer can repair.
  * 2. Later runs get the least tried pairs of options, more clients, and a condition (`conditions.ts`).
  */
 import type { RunRecord } from '../../../results/contracts/run.ts'
@@ -10,6 +10,7 @@ import { backends } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import { planRun } from '../../run/plan.ts'
+import { listVisitOptions } from '../../targets/test-file.ts'
 import { choosePolicy } from '../policy/choose.ts'
 import type { Sweep } from '../sweep/sweep.ts'
 import { conditions } from './conditions.ts'
@@ -49,8 +50,12 @@ export class ConfigurationSampler {
   ) {
     const { workloads, sizes, allowsOneNode } = variety
     this.mayTryAlone = knowledge.policy.triesOneNode === true && allowsOneNode && !sizes.includes(1)
+    const { hunt, catalog } = knowledge
+    const listOptions = (workload: string) => listVisitOptions(catalog.workloads.get(workload)!, hunt.options)
     this.wanted = [
-      ...workloads.map((workload) => ({ workload, nodes: sizes[0]!, options: {} })),
+      ...workloads.flatMap((workload) =>
+        listOptions(workload).map((options) => ({ workload, nodes: sizes[0]!, options })),
+      ),
       ...(sizes.indexOf(1) > 0 ? [{ workload: workloads[0]!, nodes: 1, options: {} }] : []),
     ]
   }
@@ -134,7 +139,7 @@ export class ConfigurationSampler {
     const isAtMidnight = run.startDate?.includes('T') && run.startDate !== this.knowledge.hunt.startDate
     if (verdict.valid === false) this.variety.add(this.variety.listPairs(run), VIOLATION_TRIES)
     else if (isSound && recording && run.faults.length === 0 && !isAtMidnight)
-      this.sweep.explore(run, recording, isFirst)
+      this.sweep.explore(run, recording, isFirst, { rules: verdict.rules })
     if (run.faults.length === 0) this.variety.vainWorkloads[verdict.valid === 'unknown' ? 'add' : 'delete'](workload)
     if (verdict.valid === 'unknown') return
     const isOpen = (name: string) => name in run.options && !(name in this.knowledge.hunt.options)

@@ -10,18 +10,22 @@ const SEEDS_PER_SHARD = 10_000_000
 
 const nameCase = ({ goal }: Task): string => computeDigest(toGoalKey(goal))
 const namePlace = ({ goal }: Task): string => computeDigest(goal.place)
+const nameCode = ({ code }: Task): readonly string[] => (code === undefined ? [] : [computeDigest(code)])
 
 /**
  * Within a level, new places come first, then the untried faults of known places, and then those tried longest ago.
+ * A step that causes the same requests as before has known places, so its probe waits too.
  * @param order gets the cases that are done
  */
 export const orderByAge = (order: HuntOrder): Priorities => {
   const before = { ...order.tried }
   const findAge = (task: Task): number => (namePlace(task) in before ? 1 + (before[nameCase(task)] ?? 0) : 0)
   return {
-    weigh: (task) => (task.kind === 'probe' ? 0 : RANK_PER_GENERATION * findAge(task)),
+    weigh: (task) =>
+      RANK_PER_GENERATION *
+      (task.kind === 'probe' ? nameCode(task).filter((name) => name in before).length : findAge(task)),
     onDone(task) {
-      for (const name of task.kind === 'probe' ? [] : [namePlace(task), nameCase(task)])
+      for (const name of task.kind === 'probe' ? nameCode(task) : [namePlace(task), nameCase(task)])
         order.tried[name] = order.generation
     },
   }

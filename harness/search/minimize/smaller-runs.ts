@@ -20,8 +20,10 @@ export const generateSmallerRuns = function* (
   const { quietTimeS = 0 } = hunt
   const timeLimitS = quietTimeS + Math.max(1, (hunt.timeLimitS - quietTimeS) / SMALLER)
   const similar = [{ workload }, { workload, options: { ...options, ...hunt.options } }, {}]
+  // Another visit has other steps, and so other bugs.
+  const visit = options.visit !== undefined && { options: { ...hunt.options, visit: options.visit } }
   for (let seed = from; ; seed = (seed + 1) % MAX_SEED) {
-    const run = drawRun({ ...hunt, ...similar[seed % 3], timeLimitS }, seed, catalog)
+    const run = drawRun({ ...hunt, ...visit, ...similar[seed % 3], timeLimitS }, seed, catalog)
     yield { ...run, rate: LOW_RATE }
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { RunSpec } from '../../../results/contracts/run.ts'
-import type { RecordedOperation } from '../../plugin/recording.ts'
+import type { RecordedOperation, Recording } from '../../plugin/recording.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Plan, Workload } from '../../plugin/workload.ts'
 import type { Level } from '../sweep/agenda.ts'
@@ -78,7 +78,7 @@ interface SweepRules {
   /** What is added to the rank of a fault at a request. */
   readonly requestPenalty?: number
   /** Replaces the chosen sets, their packs and the whole sample. Each set gets all its places, and all its rivals. */
-  readonly listCallSets?: (calls: readonly RecordedOperation[]) => readonly CallSet[]
+  readonly listCallSets?: (calls: readonly RecordedOperation[], events: Recording['events']) => readonly CallSet[]
   /** Whether it never idles for a long time (`../sweep/ageing.ts`). */
   readonly staysYoung?: boolean
   /** Whether a recording goes on until the final reads, and so has the work of late timers. */

@@ -55,6 +55,8 @@ export interface Task {
   /** Whether another fault has led to its place. */
   readonly isSecond?: boolean
   readonly identity?: CaseIdentity | undefined
+  /** For the probe of a step: changes if the step sends or causes other requests. */
+  readonly code?: string | undefined
   /** Whether it can share a run with others. */
   readonly isPacked?: boolean
   /** A `probe` adds no fault. An `aside` is a fault in background work, in the whole sample or in a first use. */

@@ -10,19 +10,30 @@ import { isOrigin, isRepeat, listValueFeatures, MIN_RELATED_SCORE, scoreRelation
 
 type Call = RecordedOperation
 
+interface Rival {
+  readonly call: Call
+  readonly isRelated: boolean
+  /** Set if their race belongs to the first level, as that of a call with itself does. */
+  readonly isBasic?: true
+}
+
 export interface CallSet {
   /** When the system began to serve the sample, s. A program may first have to elect a leader. */
   readonly readyS: number
   readonly before: readonly Call[]
   readonly call: Call
   /** For each `f`, the call of another client that is likeliest to touch the same thing. */
-  readonly rivals: readonly { readonly call: Call; readonly isRelated: boolean }[]
+  readonly rivals: readonly Rival[]
   /** The steps of a visit that need its result. They can only race with the work that follows its answer. */
   readonly followers?: CallSet['rivals']
   /** A retry, if the sample has one of this call, and reads. */
   readonly after: readonly Call[]
   /** The system idles for this long, s, just before the call with this position in `before` and `call`. */
   readonly idle?: { readonly nth: number; readonly for: number; readonly beforeSetup?: true }
+  /** Sets of several visits with the same scope share their cases (`shared-steps.ts`). */
+  readonly scope?: string
+  /** Changes if the call under test sends or causes other requests. */
+  readonly code?: string
   /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
   readonly rank: number
 }

@@ -22,7 +22,6 @@ import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { faultNames } from '../../run/schedule/built-in.ts'
-import { isBefore } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { Knowledge } from '../hunt/knowledge.ts'
 import { choosePolicy } from '../policy/choose.ts'
@@ -40,6 +39,7 @@ import {
   hasTakenEffect,
   isImpossible,
   isLastCallUnsent,
+  overlapsOwnFault,
   toEpisode,
   toSchedule,
   toScript,
@@ -73,11 +73,11 @@ export interface ExplorerOptions {
   readonly level: Level
   /** The calls of a finding, in place of chosen sets. Each of them then gets all its places. */
   readonly sets?: readonly CallSet[] | undefined
+  divide(sets: readonly CallSet[]): readonly CallSet[]
 }
 
 /** A run that adds no fault, and only records the points of its script. */
-interface Probe {
-  readonly level: Level
+interface Probe extends Pick<Task, 'level' | 'code'> {
   readonly script: Script
   readonly rank: number
   /** How long to record, s from the start of the main phase. */
@@ -135,7 +135,7 @@ export class Explorer {
 
   /** @returns whether the sample gives anything to search */
   begin(): boolean {
-    const { sample, recording, level, sets } = this.options
+    const { sample, recording, level, sets, divide } = this.options
     const { listCallSets, triesCrashStates, mayBeStateless } = this.policy
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return false
@@ -150,7 +150,8 @@ export class Explorer {
     const script: Script = { calls, after: [], episodes: [], isBusy: true, ...start, ...aged }
     const idle = { calls: [], after: [], episodes: [], fromS: 0 }
     if (!triesCrashStates) this.addProbe({ script: idle, level, rank: -0.02, untilS: WATCH_S.longest })
-    const chosen = sets ?? listCallSets?.(this.calls).flatMap(withTwins) ?? this.sample.chooseSets()
+    const steps = sets ? undefined : listCallSets?.(this.calls, recording.events).flatMap(withTwins)
+    const chosen = sets ?? (steps ? divide(steps) : this.sample.chooseSets())
     for (const set of chosen) this.addSet(set)
     if (level === 1 && !sets && !this.policy.staysYoung && !this.options.age.isTaken) this.addAges(chosen)
     if (sets || !listCallSets) this.addProbe({ script, level, rank: 0.1, untilS: sample.timeLimitS })
@@ -176,18 +177,18 @@ export class Explorer {
     const script = toScript(set)
     const level = set.rank <= MAX_BASIC_RANK ? this.options.level : 2
     const rank = set.rank + (isOverwrite(set) ? PENALTY.overwrite : 0)
-    this.addProbe({ script, set, level, rank, untilS: script.fromS + WATCH_S.usual })
+    this.addProbe({ script, set, level, rank, code: set.code, untilS: script.fromS + WATCH_S.usual })
     // Calls that begin together can also race where they send no request, as in an embedded database.
     for (const { call } of this.policy.listCallSets ? set.rivals : []) {
       const calls = [...script.calls, toPlannedCall(call, script.calls.at(-1)!.at)]
       const both = { script: { ...script, calls, fromS: Infinity }, untilS: script.fromS }
-      this.addProbe({ ...both, level: call.f === set.call.f ? level : 2, rank })
+      this.addProbe({ ...both, code: set.code, level: call.f === set.call.f ? level : 2, rank })
     }
   }
 
   private addProbe(probe: Probe): void {
     const { agenda, nth } = this.options
-    const { script, untilS, set, level } = probe
+    const { script, untilS, set, level, code } = probe
     const learn = (result: RunResult): void => {
       const { recording, verdict } = result
       // The recording of a run that failed to start has only the events of its start.
@@ -207,6 +208,7 @@ export class Explorer {
     const task: Task = {
       configuration: nth,
       level,
+      code,
       rank: 2 * this.rank + probe.rank - 2 * STEP.probe,
       groups: [[`probe after ${script.episodes.length} faults`, probe.isPacked ? STEP.packedProbe : STEP.probe]],
       // The points of a run are unknown until it is recorded, so the summary counts these runs too.
@@ -338,8 +340,9 @@ export class Explorer {
     const way = `${level === 3} ${point.fault} ${goal.way}`
     const isBackground = this.background.has(point.place)
     const isAside = isBackground || script.isBusy || (script.isCold && probe.level > 1)
+    const { call, rank: setRank, scope: owner = `${nth} ${call?.f} ${setRank}` } = probe.set ?? {}
     const isPerCall = (this.options.sets || this.policy.listCallSets) && !isBackground
-    const scope = isPerCall && `${probe.set?.call.f} ${probe.set?.rank} ${script.episodes.length}`
+    const scope = isPerCall ? `${owner} ${script.episodes.length}` : this.policy.listCallSets ? '' : nth
     const task: Task = {
       configuration: nth,
       level,
@@ -360,7 +363,7 @@ export class Explorer {
       kind: isAside ? 'aside' : 'fault',
       start: () => this.packer?.pack(task) ?? { run: this.plan(toSchedule(script, findEndOfFaults(script))), learn },
     }
-    agenda.add(`${nth} ${scope} ${toGoalKey(goal)}`, task)
+    agenda.add(`${scope} ${toGoalKey(goal)}`, task)
     if (isPacked || (script.isBusy && !script.isCold && !script.idle && level === 2 && this.isMovable(point)))
       this.packer?.add(task, { script, point, probed, bystander, learn: onValid })
   }
@@ -393,7 +396,3 @@ export class Explorer {
     return planRun({ ...sample, timeLimitS, schedule: { start, ...schedule } }, knowledge.catalog)
   }
 }
-
-/** Two episodes of one fault cannot overlap. */
-const overlapsOwnFault = (point: NamedFaultPoint, { episodes }: Script): boolean =>
-  episodes.some(({ fault, at = 0, for: length }) => fault === point.fault && isBefore(point.at, at + length))

@@ -70,7 +70,7 @@ export const listRivalCallRaces = (
   const isOfTimer = afterCallS > TIMER_S
   const slackS = findSlack(afterCallS)
   const first = isBackground ? 'background work' : set.call.f
-  return set.rivals.flatMap(({ call: rival, isRelated }) =>
+  return set.rivals.flatMap(({ call: rival, isRelated, isBasic }) =>
     (isRelated ? [false, true] : [false]).map((isLong) => {
       const holdS = isLong ? HOLD_S.long : slackS + HOLD_S.brief + 2 * (rival.endS - rival.at)
       const startS = roundToTenthMs(actsAt + (isLong ? holdS - RIVAL_S.late : slackS + RIVAL_S.early))
@@ -83,7 +83,7 @@ export const listRivalCallRaces = (
         goal: { unit: ORDER, place, way: `${first} and ${second}`, label: labelHold(first, point, second) },
         script: { ...script, calls, after, episodes: [...script.episodes, holdFor(point, holdS)] },
         bystander: isRelated ? undefined : calls.at(-1),
-        isBasic: point.isBasic && rival.f === set.call.f && !isLong && !isBackground,
+        isBasic: point.isBasic && (isBasic || rival.f === set.call.f) && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),

@@ -7,6 +7,7 @@ import {
 } from '../../../results/contracts/schedule.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
+import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
@@ -68,6 +69,10 @@ export const toScript = ({ readyS, before, call, after, idle }: CallSet): Script
 
 export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
   Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
+
+/** Two episodes of one fault cannot overlap. */
+export const overlapsOwnFault = (point: NamedFaultPoint, { episodes }: Script): boolean =>
+  episodes.some(({ fault, at = 0, for: length }) => fault === point.fault && isBefore(point.at, at + length))
 
 /** A workload refuses a planned call that lacks the origin of its input. That order has not been tried then. */
 export const isLastCallUnsent = ({ calls, isBusy }: Script, recording: Recording | undefined): boolean => {

@@ -3,7 +3,8 @@
  * their runs wait in one agenda, level by level, and the likeliest come first.
  */
 
-import type { RunRecord } from '../../../results/contracts/run.ts'
+import { nameStepRule } from '../../../checkers/data-types/invariants/visits/atomic.ts'
+import type { RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { backends } from '../../backends/index.ts'
 import type { RunResult } from '../../executor/executor.ts'
@@ -15,6 +16,7 @@ import { describeIdle } from './ageing.ts'
 import { type Level, type Priorities, SweepQueue, type Task } from './agenda.ts'
 import { addBreadth } from './breadth.ts'
 import { Explorer, type ExplorerOptions } from './explorer.ts'
+import { SharedSteps } from './shared-steps.ts'
 
 const MAX_CONFIGURATIONS = 12
 /** The second level can take hours, so the third gets this share of the work meanwhile. */
@@ -31,6 +33,9 @@ const describeTask = ({ kind, goal: { label, place, way }, episodes }: Task, { r
   return [label?.row ?? place, label?.column ?? way, ...more].filter(Boolean).join(', ')
 }
 
+/** The calls of a finding, or the rules that a sample has tested. */
+type Known = Pick<ExplorerOptions, 'sets'> & { readonly rules?: VerdictRecord['rules'] }
+
 export class Sweep {
   readonly agenda: SweepQueue
   readonly faults: readonly string[]
@@ -46,6 +51,7 @@ export class Sweep {
   /** For each level, the time of the tasks that can share a run, and of the others. */
   readonly tookMs = { packed: { 0: 0, 1: 0, 2: 0, 3: 0 }, alone: { 0: 0, 1: 0, 2: 0, 3: 0 } }
   private readonly work = { 0: 0, 1: 0, 2: 0, 3: 0 }
+  private readonly steps = new SharedSteps()
   private readonly running = new Set<Task>()
 
   constructor(
@@ -69,14 +75,16 @@ export class Sweep {
   }
 
   /** Adds the runs that follow from a run without faults. @param isBasic whether the first level must cover it */
-  explore(sample: RunRecord, recording: Recording, isBasic: boolean, sets?: ExplorerOptions['sets']): void {
+  explore(sample: RunRecord, recording: Recording, isBasic: boolean, { sets, rules = [] }: Known = {}): void {
     const { knowledge, agenda, faults, configurations, searchedCalls } = this
     const name = nameConfiguration(sample)
     const nth = configurations.size
     if (isBasic && !sets && knowledge.policy.hasLevelZero) addBreadth({ sample, recording, knowledge, agenda, nth })
     if (faults.length === 0 || configurations.has(name) || (nth >= MAX_CONFIGURATIONS && !isBasic)) return
     const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets, age: this.age }
-    if (!new Explorer({ ...options, level: isBasic ? 1 : 2 }).begin()) return
+    const isSeen = (f: string): boolean => rules.some(({ name, tested }) => name === nameStepRule(f) && tested > 0)
+    const divide: ExplorerOptions['divide'] = (all) => this.steps.divide(all, recording, nth, isSeen)
+    if (!new Explorer({ ...options, divide, level: isBasic ? 1 : 2 }).begin()) return
     configurations.set(name, nth)
     if (isBasic || nth === 0) this.calls.push(...recording.calls.map(({ f }) => f))
   }

@@ -347,8 +347,11 @@ export function* judgeVisit(history: History, settings: AtomicSettings): WithRef
   }
 }
 
+/** The rule that a run has tested if its reads see the effect of this step. */
+export const nameStepRule = (step: string): string => `step ${step}`
+
 const toStepRule = (step: string): Rule => ({
-  name: `step ${step}`,
+  name: nameStepRule(step),
   says: `the effect of ${step} is compared`,
   broken: `broke the step ${step}`,
   source: 'the test file',
