@@ -58,12 +58,14 @@ const carryOut = async (argv: readonly string[], interrupts: Interrupts): Promis
   }
   const known = argv[0] === '--version' ? [] : await loadCommands(name)
   const [command] = known.length === 1 ? known : []
-  if (command && argv.includes('-h')) {
+  const end = command?.takesCommand ? argv.indexOf('--') : -1
+  const own = end < 0 ? argv : argv.slice(0, end)
+  if (command && own.includes('-h')) {
     console.log((await import('./short-help.ts')).formatShortHelp(command))
     return [VALID]
   }
   const signal = interrupts.listen(command?.interrupted)
-  return (await import('./parser.ts')).parseAndRun(argv, known, signal)
+  return (await import('./parser.ts')).parseAndRun(own, known, signal, end < 0 ? undefined : argv.slice(end + 1))
 }
 
 /**

@@ -65,6 +65,8 @@ export type Arguments<O extends CommandOptions = Record<never, never>> = ParsedO
   ParsedOptionValues<typeof commonOptions> & {
     /** The parameters of a run that the user has given. */
     readonly parameters: Partial<RunParameters>
+    /** The words after `--`, for a command that takes another. */
+    readonly command?: readonly string[]
   }
 
 /** A command's line in `schism --help`. */
@@ -91,6 +93,8 @@ export interface CommandDefinition<
   readonly examples: readonly (readonly [command: string, what: string])[]
   /** The message to print at the first Ctrl-C. Commands that inject no faults set it to replace the usual message. */
   readonly interrupted?: string
+  /** Set if the words after `--` are a command of the user's. schism reads no option among them. */
+  readonly takesCommand?: true
   /** Runs the command. The worst of its conclusions is the exit code. */
   run(args: Arguments<P & O>, signal: AbortSignal): Promise<readonly Conclusion[]>
 }

@@ -68,7 +68,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
   'Set up': {
     init: {
       command: 'init [start]',
-      describe: 'write a working example for testing your own system',
+      describe: 'write a first test, from your own test suite or from an example',
       load: async () => (await import('./init.ts')).initCommand,
     },
     list: {

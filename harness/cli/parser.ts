@@ -23,6 +23,7 @@ export const parseAndRun = async (
   written: readonly string[],
   known: readonly Command[],
   signal: AbortSignal,
+  usersCommand?: readonly string[],
 ): Promise<readonly Conclusion[]> => {
   const hasProgram = written.some((word) => /^--(bin|program)/.test(word))
   const maelstrom = hasProgram ? await import('./maelstrom-options.ts') : undefined
@@ -57,7 +58,7 @@ export const parseAndRun = async (
   for (const command of known) {
     const builder = (own: Argv): Argv => declareOptions(own, command, showsHelp)
     cli.command(command.command, command.describe, builder, async (given) => {
-      conclusions = await command.run(parseArguments(command, given), signal)
+      conclusions = await command.run({ ...parseArguments(command, given), command: usersCommand }, signal)
     })
   }
   await cli.parseAsync()
@@ -95,7 +96,8 @@ const explainParseError = (
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
   if (chosen && chosen.type === 'choice') {
     const place = command?.positional?.[name] ? word : `--${name}`
-    const more = place === 'init' ? '; for your own application, run "schism init" beside its compose file' : ''
+    const more =
+      place === 'init' ? '; for your own application, run "schism init -- npm test" beside its compose file' : ''
     return `${place} ${value}: unknown${formatDidYouMean(value, chosen.choices)}${more}`
   }
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []

@@ -1,11 +1,13 @@
 /** `schism init` in a project with a compose file, and the services that a test file chooses by default. */
 
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createTestFolder } from '../../results/testing/folders.ts'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
+import { ComposeProject } from './compose/read.ts'
+import { listPublishedPorts } from './compose/spec.ts'
 import { findComposeFiles } from './first-test.ts'
 import { format, web } from './kubernetes/testing/objects.ts'
 import { loadSystem } from './resolve.ts'
@@ -173,6 +175,49 @@ test('init finds a compose file with another name or in a folder, and asks if th
   const { schism } = createProject({ ...files, 'basic.yml': compose })
   expect((await schism('init')).stderr).toMatch(/basic.yml, docker\/compose.yml; expected --compose/)
   expect((await schism('init', '--compose', 'basic.yml')).exitCode).toBe(0)
+})
+
+test('a service that stands in for a provider is not killed, unless it can keep its data', async () => {
+  const { cwd, schism } = createProject({
+    'compose.yaml': `services:
+  db: { image: postgres }
+  api: { image: shop, ports: ['3000:3000'], depends_on: [db, payments, mail] }
+  payments: { image: shop, expose: [9000] }
+  mail: { image: shop, expose: [25], volumes: ['./mail:/data'] }`,
+  })
+  await schism('init')
+  expect(readFileSync(join(cwd, 'app.schism.js'), 'utf8')).toMatch(/\(db, payments\).*services: \['api', 'mail'\]/s)
+})
+
+test.each([
+  [['--'], 'expected the command of your tests after --'],
+  [['shop', '--', 'npm', 'test'], 'shop: cannot be combined'],
+  [['--har', 'a.har', '--', 'npm', 'test'], '--har: cannot be combined'],
+  [['--url-variable', 'URL'], 'expected the command of your tests too'],
+  [['--url-variable', 'URL=a', '--', 'npm', 'test'], 'expected only the name of a variable'],
+  [['--', 'pytest', '-h', '--program', '--json'], 'found no compose file'],
+])('init %j is refused with one line', async (words, message) => {
+  const { cwd, schism } = createProject({})
+  expect(await schism('init', ...words)).toEqual({
+    exitCode: 254,
+    stdout: '',
+    stderr: expect.stringContaining(message),
+  })
+  expect(readdirSync(cwd)).toEqual([])
+})
+
+test('the published ports of a service are those with a fixed port of the host', () => {
+  const ports =
+    "['80', '81:82', '127.0.0.1:83-84:85-86', '[::1]:87:88/tcp', '89:90/udp', '127.0.0.1::91', '0:92', { target: 93, published: 94 }, { target: 95 }]"
+  const { cwd } = createProject({ 'c.yaml': `services: { web: { image: web, ports: ${ports} } }` })
+  const found = listPublishedPorts(new ComposeProject([join(cwd, 'c.yaml')], { shell: {}, envFiles: [] }), 'web')
+  expect(found.map(({ published, port }) => `${published}:${port}`)).toEqual([
+    '81:82',
+    '83:85',
+    '84:86',
+    '87:88',
+    '94:93',
+  ])
 })
 
 test('init names a Deployment, and not its first pod', async () => {

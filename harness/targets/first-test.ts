@@ -9,24 +9,28 @@ import { withFileError } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 import { ComposeEnvironment } from './compose/environment.ts'
 import { ComposeProject } from './compose/read.ts'
-import { findEntryService, guessJobs, listByRole, type ServiceRole } from './compose/roles.ts'
+import { findEntryService, guessJobs, guessStandIns, listByRole, type ServiceRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
-import { readArchive } from './har/read.ts'
-import { type VisitCode, writeVisit } from './har/write.ts'
+import { quote } from './har/code.ts'
+import type { VisitCode } from './har/write.ts'
 import { refuseChart } from './kubernetes/objects.ts'
 
 /** The names that docker compose looks for, in its order. */
 const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
-const TEST_FILE = 'app.schism.js'
+export const TEST_FILE = 'app.schism.js'
 
-export interface ScaffoldedTest {
-  readonly file: string
+/** What the compose file says about a test, before its visit is known. */
+export interface FirstTest {
   readonly applications: readonly string[]
   readonly databases: readonly string[]
+  readonly standIns: readonly string[]
   readonly jobs: readonly string[]
-  /** The environment variables that it needs. */
-  readonly variables: readonly string[]
+  /** @param imports further lines of imports */
+  format(visit: VisitCode, imports?: string): string
 }
+
+/** What the user lets the containers do. */
+export type Allowances = Readonly<Record<'allowCapabilities' | 'allowMounts', readonly string[]>>
 
 /**
  * The files in `COMPOSE_FILE`, or else the compose file of a project and its override file. Empty if there is none.
@@ -62,13 +66,15 @@ const findUnusualFile = (folder: string): string | undefined => {
 const findEnvFiles = (folder: string, compose: string): readonly string[] =>
   existsSync(join(folder, '.env')) && !existsSync(join(folder, dirname(compose), '.env')) ? ['.env'] : []
 
-const formatList = (names: readonly string[]): string => `[${names.map((name) => `'${name}'`).join(', ')}]`
+const formatList = (names: readonly string[]): string => `[${names.map(quote).join(', ')}]`
 
-const formatFiles = (files: readonly string[], envFiles: readonly string[]): string =>
-  `compose: ${files.length === 1 ? `'${files[0]}'` : formatList(files)},` +
-  (envFiles.length === 0 ? '' : `\n  envFiles: ${formatList(envFiles)},`)
+const formatFiles = (files: readonly string[], lists: Readonly<Record<string, readonly string[]>>): string =>
+  [
+    `compose: ${files.length === 1 ? quote(files[0]!) : formatList(files)},`,
+    ...Object.entries(lists).flatMap(([field, names]) => (names.length === 0 ? [] : `${field}: ${formatList(names)},`)),
+  ].join('\n  ')
 
-const EXAMPLE: VisitCode = {
+export const EXAMPLE: VisitCode = {
   helpers: '',
   variables: [],
   fields: `  // 1. Log in, or create what the visit needs. Cookies are kept, and the steps get the result as app.setup.
@@ -90,20 +96,20 @@ const EXAMPLE: VisitCode = {
 }
 
 const formatTest = (
-  files: readonly string[],
-  envFiles: readonly string[],
-  { applications, databases, jobs }: Omit<ScaffoldedTest, 'file' | 'variables'>,
+  files: string,
+  { applications, databases, standIns, jobs }: Omit<FirstTest, 'format'>,
   front: { readonly service: string; readonly port: number },
   { helpers, fields }: VisitCode,
+  imports = '',
 ): string => `// A test of this project. The guide: node_modules/schism/docs/guides/visits.md
 import { atomic, defineTest } from 'schism/test'
-
+${imports}
 ${helpers}export default defineTest({
-  ${formatFiles(files, envFiles)}
+  ${files}
   // schism kills and pauses these services, and cuts and delays the links between all.${
-    databases.length === 0
+    databases.length + standIns.length === 0
       ? ''
-      : `\n  // Add a database (${databases.join(', ')}) if it is meant to keep its data when it is killed.`
+      : `\n  // Add another (${[...databases, ...standIns].join(', ')}) if it is meant to keep its data when it is killed.`
   }
   services: ${formatList(applications)},
   // The clients call this service. A path goes to http://${front.service}:${front.port}.
@@ -120,10 +126,14 @@ ${fields}
 })
 `
 
-/** @throws UsageError if the test exists, or the compose file has no application to call; nothing is written then */
-export const scaffoldTest = (folder: string, files: readonly string[], har?: string): ScaffoldedTest => {
-  if (existsSync(join(folder, TEST_FILE)))
-    throw new UsageError(`already in this folder: ${TEST_FILE}; nothing was written`)
+/** Never overwrites a file. */
+export const writeNewFile = (name: string, text: string): void => {
+  if (existsSync(name)) throw new UsageError(`already in this folder: ${name}; nothing was written`)
+  withFileError(name, 'cannot be written', () => writeFileSync(name, text))
+}
+
+/** @throws UsageError if the compose file has no application to call */
+export const planFirstTest = (folder: string, files: readonly string[], allowances: Allowances): FirstTest => {
   const locate = (name: string): string => (folder === process.cwd() ? name : join(folder, name))
   const envFiles = findEnvFiles(folder, files[0]!)
   const project = new ComposeProject(files.map(locate), {
@@ -131,8 +141,9 @@ export const scaffoldTest = (folder: string, files: readonly string[], har?: str
     envFiles: envFiles.map(locate),
   })
   const jobs = guessJobs(project)
+  const standIns = guessStandIns(project)
   const listGroups = (role: ServiceRole) => {
-    const names = listByRole(project, role).filter((name) => !jobs.includes(name))
+    const names = listByRole(project, role).filter((name) => ![...jobs, ...standIns].includes(name))
     return [...new Set(names.map((name) => project.groupOf(name)))]
   }
   const [applications, databases] = [listGroups('application'), listGroups('database')]
@@ -143,8 +154,7 @@ export const scaffoldTest = (folder: string, files: readonly string[], har?: str
         `To test a database, use: npx schism test --compose ${files[0]} --service NAME --client NAME`,
     )
   const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
-  const visit = har === undefined ? EXAMPLE : writeVisit(readArchive(har))
-  const test = formatTest(files, envFiles, { applications, databases, jobs }, front, visit)
-  withFileError(TEST_FILE, 'cannot be written', () => writeFileSync(join(folder, TEST_FILE), test))
-  return { file: TEST_FILE, applications, databases, jobs, variables: visit.variables }
+  const roles = { applications, databases, standIns, jobs }
+  const head = formatFiles(files, { envFiles, ...allowances })
+  return { ...roles, format: (visit, imports) => formatTest(head, roles, front, visit, imports) }
 }

@@ -1,5 +1,5 @@
 /** The shop of `examples/shop`, for the tests and for the acceptance run. */
-import { cpSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 
@@ -31,6 +31,22 @@ export const installShop = async (folder: string): Promise<void> => {
   cpSync(SHOP_EXAMPLE, folder, { recursive: true })
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
   await execa('npm', ['install', '--prefix', 'src', ...flags], { cwd: folder })
+}
+
+/** The commands of the shop's own suites, which know nothing of schism. */
+export const SHOP_SUITES = {
+  node: 'node --test',
+  pytest: 'pytest -q tests',
+  browser: 'CHROMIUM=/usr/bin/chromium node tests/browser.mjs',
+} as const
+
+/** Records a shell command with `schism init`, at a free port, because other tests may need that of the shop. */
+export const recordShop = (folder: string, command: string) => {
+  const compose = join(folder, 'compose.yaml')
+  writeFileSync(compose, readFileSync(compose, 'utf8').replace('3000:3000', '3000'))
+  mkdirSync(join(folder, 'tests/node_modules'))
+  symlinkSync(join(root, 'node_modules/playwright-core'), join(folder, 'tests/node_modules/playwright-core'))
+  return runInShop(folder, 'none', [...`${SCHISM} init --url-variable SHOP_URL -- sh -c`.split(' '), command])
 }
 
 export const runInShop = (folder: string, bug: string, [file, ...argv]: readonly string[]) =>

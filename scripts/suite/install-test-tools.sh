@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs everything that the tests need on Debian: Docker, Chromium, Firefox, Redis, gcc, Go and the linters.
+# Installs everything that the tests need on Debian: Docker, Chromium, Firefox, Redis, gcc, Go, pytest and the linters.
 # Run it as root. It installs only the missing packages, so it is safe to run it again.
 set -euo pipefail
 
@@ -23,9 +23,11 @@ command -v redis-server >/dev/null || missing+=(redis-tools)
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 # For the example program in Go. The program on the PATH may be a version manager's shim without a toolchain.
 go version >/dev/null 2>&1 || missing+=(golang-go)
+# A test records a suite of pytest. Like Go, it may be a shim without a program.
+pytest --version >/dev/null 2>&1 || missing+=(python3-pytest)
 for linter in shellcheck clang-tidy-22; do command -v "$linter" >/dev/null || missing+=("$linter"); done
 if ((${#missing[@]} == 0)); then
-  say 'Chromium, Firefox, Redis, gcc, Go and the linters are installed'
+  say 'Chromium, Firefox, Redis, gcc, Go, pytest and the linters are installed'
   exit 0
 fi
 

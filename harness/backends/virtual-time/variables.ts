@@ -14,6 +14,8 @@ const RUNTIME_SETTINGS =
 /** Variables that tell a runtime where it is installed on this host. */
 const RUNTIME_PLACES =
   /^(LD_LIBRARY_PATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS)|JAVA_HOME|PYTHONHOME|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
+/** The secrets of recorded visits. `schism init` runs its drafts before any file of the project mentions them. */
+const VISIT_SECRETS = /^VISIT_\w*(PASSWORD|SECRET)\d*$/
 
 /**
  * For each place that gets variables: those that it never gets, and those that it gets even if no file mentions them.
@@ -23,13 +25,13 @@ const RULES = {
     // Runtimes mention the variables of the user's session without needing them.
     never:
       /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/,
-    always: [RUNTIME_SETTINGS, RUNTIME_PLACES],
+    always: [RUNTIME_SETTINGS, RUNTIME_PLACES, VISIT_SECRETS],
   },
   container: {
     // These describe this host, and would be wrong in the container.
     never:
       /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE\w*|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/,
-    always: [RUNTIME_SETTINGS, /^((SCHISM|COMPOSE)_\w+|COLUMNS)$/],
+    always: [RUNTIME_SETTINGS, VISIT_SECRETS, /^((SCHISM|COMPOSE)_\w+|COLUMNS)$/],
   },
 } as const
 

@@ -150,8 +150,9 @@ export class AppCall implements RoutedCall {
     const { status, ok, url, redirected, headers } = response
     const method = this.methods.get(response) ?? this.ownMethod
     const text = await response.text()
+    const isOnlyPlace = ok ? status === 201 && text === '' && headers.has('location') : status < 400
+    if (this.context.isVisit && isOnlyPlace) return { location: headers.get('location') }
     if (ok) return parseBody(text, headers.get('content-type'))
-    if (this.context.isVisit && status < 400) return { location: headers.get('location') }
     if (status === 404 && method === 'GET') return null
     const request = `${method ?? 'the request for'} ${url && new URL(url).pathname}`
     const answer = formatHttpError(request, status, text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' '))

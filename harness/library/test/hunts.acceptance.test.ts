@@ -1,11 +1,10 @@
 /** Whole hunts of the example applications. Each takes minutes of a processor. */
-import { expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { createTestFolder } from '../../../results/testing/folders.ts'
 import { createProject, readSteps, runGuideStep } from '../../testing/guide.ts'
-import { installShop, runInShop, SCHISM, SHOP_SEEDED_BUGS } from '../../testing/shop.ts'
+import { installShop, recordShop, runInShop, SCHISM, SHOP_SEEDED_BUGS, SHOP_SUITES } from '../../testing/shop.ts'
 
-// The tutorial hunts the last mistake.
-test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
+test.each(SHOP_SEEDED_BUGS)(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
     // With one job and a seed, the runs come in the same order everywhere. The budget only allows for a slow machine.
@@ -24,6 +23,33 @@ test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
     )
   },
 )
+
+describe.each([
+  ['node:test', SHOP_SUITES.node],
+  ['pytest and a browser', `${SHOP_SUITES.pytest} && ${SHOP_SUITES.browser}`],
+])('from the suites in %s alone', (_, command) => {
+  const folder = createTestFolder()
+  beforeAll(async () => {
+    await installShop(folder)
+    const { stdout, all } = await recordShop(folder, command)
+    expect(stdout, all).toMatch(/covered +3 of 3 routes/)
+  }, 20 * 60_000)
+
+  test.each([
+    ['no-lock', /^1 VIOLATION .*postTransfers.*getAccounts/],
+    ['cache-aside', /^1 VIOLATION .*putProducts2.*price is 5 instead of 7/],
+    ['early-publish', /^1 VIOLATION .*postOrders.*getCharges has 0 items instead of 1/],
+    ['no-payment-key', /^1 VIOLATION .*postOrders.*getCharges has 2 items instead of 1/],
+    ['none', /^0 no violation; the search is complete up to level 1/],
+  ])('a default hunt judges the shop with the mistake %s', async (bug, expected) => {
+    const { exitCode, stdout, all } = await runInShop(
+      folder,
+      bug,
+      `${SCHISM} hunt app.schism.js --shrink-runs 1`.split(' '),
+    )
+    expect(`${exitCode} ${stdout}`.replaceAll(/\s+/g, ' '), all).toMatch(expected)
+  })
+})
 
 test('each recipe finds its mistake', async () => {
   let at = createProject()

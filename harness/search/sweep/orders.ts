@@ -22,6 +22,9 @@ const TIMER_S = 1.2
 /** What is added to the rank of a run. */
 const PENALTY = { unrelatedRival: 3, readingRival: 1.6, longHold: 0.3 }
 
+/** Above this rank, a point holds a read before it has read anything. */
+const MAX_BASIC_RANK = 2
+
 const holdFor = (point: NamedFaultPoint, holdS: number): PlannedEpisode => ({
   ...toEpisode(point),
   for: roundToTenthMs((point.actsAt ?? point.at) - point.at + holdS),
@@ -83,7 +86,8 @@ export const listRivalCallRaces = (
         goal: { unit: ORDER, place, way: `${first} and ${second}`, label: labelHold(first, point, second) },
         script: { ...script, calls, after, episodes: [...script.episodes, holdFor(point, holdS)] },
         bystander: isRelated ? undefined : calls.at(-1),
-        isBasic: point.isBasic && (isBasic || rival.f === set.call.f) && !isLong && !isBackground,
+        isBasic:
+          (isBasic ? pairRank < MAX_BASIC_RANK : point.isBasic && rival.f === set.call.f) && !isLong && !isBackground,
         rank: pairRank + penalty + (isLong && !isOfTimer ? PENALTY.longHold : 0),
       }
     }),

@@ -3,7 +3,7 @@
  * their runs wait in one agenda, level by level, and the likeliest come first.
  */
 
-import { nameStepRule } from '../../../checkers/data-types/invariants/visits/atomic.ts'
+import { isStepSeen } from '../../../checkers/data-types/invariants/visits/atomic.ts'
 import type { RunRecord, VerdictRecord } from '../../../results/contracts/run.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { backends } from '../../backends/index.ts'
@@ -75,15 +75,15 @@ export class Sweep {
   }
 
   /** Adds the runs that follow from a run without faults. @param isBasic whether the first level must cover it */
-  explore(sample: RunRecord, recording: Recording, isBasic: boolean, { sets, rules = [] }: Known = {}): void {
+  explore(sample: RunRecord, recording: Recording, isBasic: boolean, { sets, rules }: Known = {}): void {
     const { knowledge, agenda, faults, configurations, searchedCalls } = this
     const name = nameConfiguration(sample)
     const nth = configurations.size
     if (isBasic && !sets && knowledge.policy.hasLevelZero) addBreadth({ sample, recording, knowledge, agenda, nth })
     if (faults.length === 0 || configurations.has(name) || (nth >= MAX_CONFIGURATIONS && !isBasic)) return
     const options = { sample, recording, faults, knowledge, agenda, searchedCalls, nth, sets, age: this.age }
-    const isSeen = (f: string): boolean => rules.some(({ name, tested }) => name === nameStepRule(f) && tested > 0)
-    const divide: ExplorerOptions['divide'] = (all) => this.steps.divide(all, recording, nth, isSeen)
+    const divide: ExplorerOptions['divide'] = (all) =>
+      this.steps.divide(all, recording, nth, (f) => isStepSeen(f, rules))
     if (!new Explorer({ ...options, divide, level: isBasic ? 1 : 2 }).begin()) return
     configurations.set(name, nth)
     if (isBasic || nth === 0) this.calls.push(...recording.calls.map(({ f }) => f))

@@ -97,7 +97,7 @@ const parts = {
   dependency: { known: Object.keys(dependencySchema.shape), harmless: 'restart' },
   envFile: { known: Object.keys(envFileSchema.shape), harmless: '' },
   grant: { known: Object.keys(grantSchema.shape), harmless: '' },
-  port: { known: Object.keys(portSchema.shape), harmless: 'name mode host_ip published app_protocol' },
+  port: { known: Object.keys(portSchema.shape), harmless: 'name mode host_ip app_protocol' },
   preStart: {
     known: Object.keys(preStartSchema.shape),
     harmless: '',

@@ -96,6 +96,22 @@ export const completeSelection = (file: ComposeProject, asked: WantedServices, {
 export const mayFinish = (file: ComposeProject, name: string): boolean =>
   listTcpPorts(file, name).length === 0 && findHealthCommand(file.service(name)) === undefined
 
+/**
+ * Guesses the services that stand in for a third party, such as a payment provider. An application with a database
+ * calls them, and they have nowhere to keep their own data. Killing one would lose it, as no real provider does.
+ */
+export const guessStandIns = (file: ComposeProject): readonly string[] => {
+  const listNeeded = (name: string): readonly string[] => Object.keys(file.service(name).depends_on ?? {})
+  const applications = listByRole(file, 'application')
+  const databases = listByRole(file, 'database')
+  const callers = applications.filter((name) => listNeeded(name).some((other) => databases.includes(other)))
+  return applications.filter((name) => {
+    const { ports = [], volumes = [] } = file.service(name)
+    const isAlone = ports.length + listNeeded(name).length === 0 && volumes.every((mount) => mount.read_only)
+    return isAlone && callers.some((caller) => listNeeded(caller).includes(name))
+  })
+}
+
 const JOB_WORDS = /(^|[^a-z])(migrat\w*|seed\w*|init|setup|bootstrap|create\w*|fixtures?)([^a-z]|$)/i
 
 /** Guesses the jobs of a project, for `schism init`. Manifests declare theirs. */

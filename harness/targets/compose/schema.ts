@@ -49,7 +49,7 @@ export const buildSchema = z.object(
   { error: 'expected a folder, or context, dockerfile, args and target' },
 )
 
-export const portSchema = z.object({ target: integer, protocol: setting })
+export const portSchema = z.object({ target: integer, protocol: setting, published: textOrNumber.nullish() })
 
 export const mountSchema = z.object(
   {

@@ -172,6 +172,18 @@ export const listTcpPorts = (file: ComposeProject, name: string): readonly numbe
   return [...new Set(numbers)]
 }
 
+/** The TCP ports that the service publishes at a fixed port of the host. */
+export const listPublishedPorts = (
+  file: ComposeProject,
+  name: string,
+): readonly { port: number; published: number }[] =>
+  (file.service(name).ports ?? []).flatMap((port) => {
+    const entry = typeof port === 'string' ? port : `${port.published ?? ''}:${port.target}/${port.protocol ?? 'tcp'}`
+    const [, published, first, last = first] = /(?:^|:)(\d+)(?:-\d+)?:(\d+)(?:-(\d+))?(?:\/tcp)?$/i.exec(entry) ?? []
+    const length = Number(published) > 0 ? Number(last) - Number(first) + 1 : 0
+    return Array.from({ length }, (_, nth) => ({ port: Number(first) + nth, published: Number(published) + nth }))
+  })
+
 const settingsOf = (service: ComposeService): ContainerSettings => {
   const { sysctls, ulimits, healthcheck } = service
   const kernel = Object.entries(sysctls ?? {}).map(([key, value]) => [key, value ?? ''] as const)

@@ -1,4 +1,5 @@
-/** Finds the earlier answer from which a browser has taken an ID or a token. */
+/** Finds the earlier answer from which a client has taken an ID or a token. */
+import { isIdentifier, quote } from './code.ts'
 import { type Exchange, isWrite } from './read.ts'
 
 export interface Origin {
@@ -14,27 +15,27 @@ export interface Place {
   readonly name: string
   /** For a part of the path: all that comes before it. */
   readonly prefix?: string
+  readonly isHeader?: true
 }
 
 const CONTEXT_LENGTHS = [24, 48, 96]
-
-export const quote = (text: string): string =>
-  `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`
-
-export const isIdentifier = (name: string): boolean => /^[a-z_$][\w$]*$/i.test(name) && name !== '__proto__'
+/** A small number is in nearly every answer, so only the latest ones that have it are searched. */
+const MAX_ANSWERS = 200
 
 /** Such a text is not equal to another by chance. */
 export const isDistinctive = (text: string): boolean =>
   /^(?=.*\d)\S{8,}$|^(?=.*[a-z][A-Z].*[a-z][A-Z])\S{16,}$/.test(text)
 
-const isIdName = (name: string): boolean => /(^|[_.[-])(ids?|pk|number|index)\W*$|(Id|ID)s?$/.test(name)
+const isIdName = (name: string): boolean => /(^|[_.[-])(ids?|pk|number|index|slug)\W*$|(Id|ID)s?$/.test(name)
 
 /** The outer values come first, because an answer is mostly about them. */
-const listLeaves = (answer: unknown) => {
+export const listLeaves = (answer: unknown): readonly { readonly access: string; readonly value: unknown }[] => {
   const all = [{ access: '', value: answer }]
   for (const { access, value } of all)
     for (const [name, part] of typeof value === 'object' ? Object.entries(value ?? {}) : []) {
-      const step = Array.isArray(value) ? `[${name}]` : isIdentifier(name) ? `.${name}` : `[${quote(name)}]`
+      // The newest item of a list is often its last, and a visit has a shorter list than a whole suite.
+      const item = Array.isArray(value) && (name !== '0' && Number(name) === value.length - 1 ? '.at(-1)' : `[${name}]`)
+      const step = item ? item : isIdentifier(name) ? `.${name}` : `[${quote(name)}]`
       all.push({ access: access + step, value: part })
     }
   return all.filter(({ value }) => typeof value !== 'object')
@@ -67,8 +68,19 @@ const findInText = (text: string, value: string, { name, prefix }: Place): strin
   return `${highest}` === value ? `.match(/${links}/g).sort((a, b) => b - a)[0]` : undefined
 }
 
+const answerTexts = new WeakMap<Exchange, string>()
+const sentTexts = new WeakMap<Exchange, string>()
+const answerLeaves = new WeakMap<Exchange, ReturnType<typeof listLeaves>>()
+
+/** The answer as JSON. */
+export const readAnswerText = (exchange: Exchange): string =>
+  answerTexts.getOrInsertComputed(exchange, ({ answer }) => JSON.stringify(answer))
+
+const readSentText = (exchange: Exchange): string =>
+  sentTexts.getOrInsertComputed(exchange, ({ body, url }) => JSON.stringify([body, url]))
+
 const findInAnswer = (exchange: Exchange, value: string, place: Place): Origin | undefined => {
-  const leaves = listLeaves(exchange.answer)
+  const leaves = answerLeaves.getOrInsertComputed(exchange, ({ answer }) => listLeaves(answer))
   const whole = leaves.find((leaf) => `${leaf.value}` === value && (isDistinctive(value) || isIdName(leaf.access)))
   const [inside] = leaves.flatMap((leaf) => {
     const match = typeof leaf.value === 'string' && findInText(leaf.value, value, place)
@@ -83,16 +95,24 @@ const findInAnswer = (exchange: Exchange, value: string, place: Place): Origin |
 export const findOrigin = (value: string, place: Place, earlier: readonly Exchange[]): Origin | undefined => {
   const isId = /^[\w-]+$/.test(value) && (place.prefix !== undefined || isIdName(place.name))
   if (!isId && !isDistinctive(value)) return undefined
-  const found = earlier.toReversed().flatMap((exchange) => findInAnswer(exchange, value, place) ?? [])
+  const inJson = JSON.stringify(value).slice(1, -1)
+  const having = earlier.filter((exchange) => readAnswerText(exchange).includes(inJson))
+  const searched = having.filter(
+    (exchange, nth) => nth >= having.length - MAX_ANSWERS || isWrite(exchange) || isDistinctive(value),
+  )
+  const found = searched.toReversed().flatMap((exchange) => findInAnswer(exchange, value, place) ?? [])
   // An answer may only repeat what the user has typed.
-  const first = found.at(-1)?.exchange
-  const sent = earlier.slice(0, earlier.indexOf(first!) + 1).map(({ body, url }) => [body, url])
-  if (!/^\d{1,7}$/.test(value) && JSON.stringify(sent).includes(value)) return undefined
+  const sent = earlier.slice(0, earlier.indexOf(found.at(-1)?.exchange as Exchange) + 1)
+  if (!/^\d{1,7}$/.test(value) && sent.some((exchange) => readSentText(exchange).includes(inJson))) return undefined
   // Small numbers are often equal by chance, so the names must agree too: `teamId` comes from `/teams`.
   const noun = place.name.replace(/.*\[|[_-]?ids?\W*$|(ie)?s$/gi, '').toLowerCase()
   const isNamed = ({ exchange, access }: Origin) =>
     access.includes('.match(') ||
     `${exchange.url.pathname.match(/[a-z][^/]*(?=[^a-z]*$)/i)} ${access}`.toLowerCase().includes(noun)
   const named = found.filter((origin) => isDistinctive(value) || isNamed(origin))
-  return named.findLast(({ exchange }) => isWrite(exchange)) ?? named[0]
+  // Tests that reset the data use the same small IDs again, so the latest creation counts.
+  const isCreation = ({ exchange: { method, url } }: Origin): boolean =>
+    method === 'POST' && noun !== '' && url.pathname.split('/').findLast(Boolean)?.toLowerCase().includes(noun) === true
+  const created = isDistinctive(value) ? undefined : named.find(isCreation)
+  return created ?? named.findLast(({ exchange }) => isWrite(exchange)) ?? named[0]
 }

@@ -1,4 +1,4 @@
-/** Reads the requests of one site from an HTTP Archive (HAR 1.2), as browsers export it. */
+/** Reads recorded requests: the entries of an HTTP Archive (HAR 1.2), from a browser's file or from a suite. */
 
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
@@ -26,6 +26,15 @@ const entry = z.object({
 })
 const archive = z.object({ log: z.object({ entries: z.array(entry) }) })
 
+export type Entry = z.infer<typeof entry>
+
+/** A file of a form. Its contents stay out of the code. */
+interface Upload {
+  readonly field: string
+  readonly name: string
+  readonly type: string
+}
+
 export type Fields = readonly (readonly [name: string, value: string])[]
 
 export interface Exchange {
@@ -33,10 +42,37 @@ export interface Exchange {
   readonly url: URL
   /** Their names are in lower case. */
   readonly headers: Fields
-  readonly body: { json: unknown } | { form: Fields; isMultipart: boolean } | { type: string } | undefined
+  readonly body:
+    | { json: unknown }
+    | { form: Fields; isMultipart: boolean; files?: readonly Upload[] }
+    | { type: string }
+    | undefined
   /** What `app` returns for it: JSON, a text, or the place of a redirect. */
   readonly answer: unknown
+  readonly status: number
+  readonly newCookies: Fields
   readonly isPage: boolean
+  /** Whether the answer is a script, a style, a picture or the like. */
+  readonly isAsset: boolean
+  /** Such as `POST /teams/:id/members`, if the other requests of a suite have shown it. */
+  readonly route?: string
+}
+
+export const decode = (text: string): string =>
+  new URLSearchParams(`x=${text.replaceAll(/[+&]/g, encodeURIComponent)}`).get('x')!
+
+const splitCookie = (text: string): Fields[number] => {
+  const [name = '', value = ''] = text.split(/=(.*)/s)
+  return [name.trim(), value]
+}
+
+/** The cookies that a request has sent. */
+export const listCookies = ({ headers }: Exchange): Fields =>
+  headers.flatMap(([name, value]) => (name === 'cookie' ? value.split(';').map(splitCookie) : []))
+
+export const isGraphQl = ({ body }: Exchange): boolean => {
+  const { query } = fieldsOf(fieldsOf(body).json)
+  return typeof query === 'string' && /^\s*((query|mutation)\b[^{]*)?\{/.test(query)
 }
 
 /** A query of GraphQL is a read. */
@@ -45,7 +81,7 @@ export const isWrite = ({ method, body }: Pick<Exchange, 'method'> & Partial<Pic
 
 export const parseJson = (json: string): unknown => tryOr(undefined, () => JSON.parse(quoteUnsafeIntegers(json)))
 
-const readBody = ({ postData }: z.infer<typeof entry>['request']): Exchange['body'] => {
+const readBody = ({ postData }: Entry['request']): Exchange['body'] => {
   if (!postData?.text && !postData?.params.length) return undefined
   const { mimeType, text, params } = postData
   const isMultipart = mimeType.includes('multipart')
@@ -56,19 +92,28 @@ const readBody = ({ postData }: z.infer<typeof entry>['request']): Exchange['bod
   const parts = [...text.matchAll(/; name="([^"]*)"\r\n\r\n(.*?)\r\n--/gs)].map(
     ([, name, value]) => [name!, value!] as const,
   )
-  return { form: isMultipart ? parts : [...new URLSearchParams(text)], isMultipart }
+  const files = [...text.matchAll(/; name="([^"]*)"; filename="([^"]+)"\r\n(?:content-type: *(.*))?/gi)].map(
+    ([, field, name, type = '']) => ({ field: field!, name: name!, type }),
+  )
+  return { form: isMultipart ? parts : [...new URLSearchParams(text)], isMultipart, files }
 }
 
-const toExchange = ({ request, response: { status, headers, content } }: z.infer<typeof entry>): Exchange => {
+export const toExchange = ({ request, response: { status, headers, content } }: Entry): Exchange => {
   const answer = content.encoding === 'base64' ? Buffer.from(content.text, 'base64').toString() : content.text
-  const location = headers.find(({ name }) => name.toLowerCase() === 'location')?.value
+  const listValues = (wanted: string) =>
+    headers.flatMap(({ name, value }) => (name.toLowerCase() === wanted ? value : []))
+  const [location] = listValues('location')
   return {
     method: request.method,
     url: new URL(request.url),
     headers: request.headers.map(({ name, value }) => [name.toLowerCase(), value]),
     body: readBody(request),
-    answer: status >= 300 && location ? { location } : (parseJson(answer) ?? answer),
+    answer:
+      location && (status >= 300 || (status === 201 && answer === '')) ? { location } : (parseJson(answer) ?? answer),
+    status,
+    newCookies: listValues('set-cookie').map((text) => splitCookie(text.split(';')[0]!)),
     isPage: content.mimeType.includes('html'),
+    isAsset: /script|css|image|font|audio|video|wasm|event-stream/.test(content.mimeType),
   }
 }
 

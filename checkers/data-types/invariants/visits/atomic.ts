@@ -347,8 +347,13 @@ export function* judgeVisit(history: History, settings: AtomicSettings): WithRef
   }
 }
 
-/** The rule that a run has tested if its reads see the effect of this step. */
-export const nameStepRule = (step: string): string => `step ${step}`
+const nameStepRule = (step: string): string => `step ${step}`
+
+/** Whether the reads of a run see the effect of a step. @param rules how often the run has tested each */
+export const isStepSeen = (
+  step: string,
+  rules: readonly { name: string; tested?: number | undefined }[] = [],
+): boolean => rules.some(({ name, tested = 0 }) => name === nameStepRule(step) && tested > 0)
 
 const toStepRule = (step: string): Rule => ({
   name: nameStepRule(step),
