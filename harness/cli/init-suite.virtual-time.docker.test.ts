@@ -131,8 +131,9 @@ test('a suite becomes a few visits, a second recording adds to them, and one hun
   const env = { VISIT_KEY_SECRET: 'hidden4711key' }
   expect(await schism('test')).toMatch(/^2\d* .*set the variable VISIT_KEY_SECRET.*valid: postTeamsShip/)
   const hunt = await schism('hunt --level 1 --jobs 1 --faults request:lose-answer', env)
-  // Both visits begin with POST /teams, so their five steps are four cases.
-  expect(hunt).toMatch(/^0 no violation; the search is complete up to level 1.* tested 4 cases/)
+  // Both visits begin with POST /teams, so four of their five steps are searched, with three cases each.
+  // Each visit also has a run without calls.
+  expect(hunt).toMatch(/^0 no violation; the search is complete up to level 1.* tested 14 cases/)
 })
 
 test('a suite is not run if the port of the application is in use, or if it cannot be found', options, async () => {

@@ -38,7 +38,7 @@ const withoutReads = (draft: Draft, { reads }: DraftCode, names: readonly string
 })
 
 class VisitChooser {
-  readonly visits: ChosenVisits['visits'][number][] = []
+  visits: (ChosenVisits['visits'][number] & { readonly hasGlance: boolean })[] = []
   readonly covered: Set<string>
   readonly problems = new Map<string, string>()
   private readonly working = new Map<string, number>()
@@ -95,11 +95,18 @@ class VisitChooser {
     const { route } = draft.target
     const steps = seen.flatMap((name) => code.steps.get(name) ?? [])
     if (problem === undefined && steps.includes(draft.target)) {
-      const routes = [...new Set(steps.map((step) => step.route))].filter((one) => !this.covered.has(one))
-      const { text, variables } = this.request.drafter.format(
-        withoutReads(draft, code, blind.length < code.reads.size ? blind : []),
-      )
-      this.visits.push({ stem: nameExchange(draft.target), text, variables, routes })
+      const routes = [...new Set(steps.map((step) => step.route))].filter((one) => !this.request.known.has(one))
+      const kept = withoutReads(draft, code, blind.length < code.reads.size ? blind : [])
+      const { text, variables } = this.request.drafter.format(kept)
+      // An earlier visit may be only the beginning of this one.
+      this.visits = this.visits.filter((one) => one.hasGlance || !one.routes.every((its) => routes.includes(its)))
+      this.visits.push({
+        stem: nameExchange(draft.target),
+        text,
+        variables,
+        routes,
+        hasGlance: draft.glance !== undefined,
+      })
       for (const one of routes) this.covered.add(one)
       return []
     }

@@ -1,5 +1,5 @@
 /** Follows the tutorial for applications and the README, each in a new folder. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { listFindings } from '../../../results/contracts/finding.ts'
@@ -17,7 +17,14 @@ test(
     const hunt = steps.findIndex(({ text }) => text.includes(' hunt '))
     for (const step of steps.slice(0, hunt)) at = await runGuideStep(step, at)
     // A search waits this long after nearly each fault, while the worker polls. No timer of the shop exceeds 2 s.
-    await runGuideStep({ text: `sed -i "s/settle: '10s'/settle: '3s'/" shop.schism.js` }, at)
+    await runGuideStep({ text: `sed -i "s/^  visits,/&  settle: '3s',/" app.schism.js` }, at)
+    const tutorial = readFileSync(join(import.meta.dirname, '../../../docs/tutorials/application.md'), 'utf8')
+    expect(readFileSync(join(at, 'schism-visits/postOrders.js'), 'utf8')).toContain(
+      /```js\n(.*?)```/s.exec(tutorial)![1],
+    )
+    expect(readdirSync(join(at, 'schism-visits')).join()).toBe('index.js,postOrders.js,postTransfers.js,putProducts.js')
+    // `hunts.acceptance.test.ts` hunts all three visits.
+    await runGuideStep({ text: "sed -i '/postOrders/!s|^export|// &|' schism-visits/index.js" }, at)
     // The budget only allows for a slow machine.
     const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --budget 1h --shrink-runs 25 ')
     await runGuideStep({ ...steps[hunt], text: limited }, at)
@@ -26,7 +33,7 @@ test(
     expect(page).toMatch(/worker → payments #\d+: POST \/charges.*worker → payments #\d+: POST \/charges/s)
     expect(page).toContain('the runs part here')
     expect(existsSync(join(run, 'logs/traffic.pcap'))).toBe(true)
-    await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: duplicated' }, at)
+    await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: wrong-effect' }, at)
     // With all faults, the check of the fix takes several minutes. `npm run bench -- guards` does that.
     const [finding = ''] = listFindings(join(at, 'findings'))
     const hunted = { faults: ['request:lose-answer'] }

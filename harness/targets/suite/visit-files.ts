@@ -31,6 +31,8 @@ export class VisitFiles {
   /** The routes that the index names: true if a visit covers one, and false if the user has dropped it. */
   readRoutes(): ReadonlyMap<string, boolean> {
     const lines = [...this.read(this.index).matchAll(/^\s*(\/\/)?\s*export .*? \/\/ (.*?)\s*$/gm)]
+    // Of two lines with the same route, the one that is in use counts.
+    lines.sort(([, a = ''], [, b = '']) => b.length - a.length)
     return new Map(
       lines.flatMap(([, comment, routes]) => routes!.split('; ').map((route) => [route, !comment] as const)),
     )
