@@ -31,6 +31,7 @@ const secret = (name) => {
   if (process.env[name] === undefined) throw new ReferenceError(\`set the variable \${name}\`)
   return process.env[name]
 }`,
+  basicAuth: `const basicAuth = (user, password) => \`Basic \${Buffer.from(\`\${user}:\${password}\`).toString('base64')}\``,
   multipart: `const multipart = (fields, files = {}) => {
   const form = new FormData()
   for (const [name, value] of [...new URLSearchParams(fields), ...Object.entries(files)]) form.append(name, value)

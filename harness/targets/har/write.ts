@@ -38,7 +38,15 @@ const HARMLESS_NAMES = /request-id|version|trace|correlation/
 
 const isOwnHeader = ([name, value]: Exchange['headers'][number]): boolean => {
   if (name === 'content-type') return value.includes('+json')
+  if (name === 'if-none-match') return value === '*'
   return !CLIENT_HEADERS.test(name) && (name !== 'accept' || !/^(\*|text\/html)/.test(value))
+}
+
+/** Without a real password, the name may be the key, and the whole header stays one secret. */
+const readBasicLogin = (header: string): Record<'username' | 'password', string> | undefined => {
+  const [, encoded = ''] = /^Basic (\S+)$/i.exec(header) ?? []
+  const [, username, password] = /^([^:]+):(.{4,})$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
+  return username && password && !/^(x-oauth-basic|api_token)$/.test(password) ? { username, password } : undefined
 }
 
 /** What one function needs. */
@@ -154,6 +162,13 @@ export class VisitWriter {
 
   private formatCall(exchange: Exchange, scope: Scope): string {
     const headers = exchange.headers.filter(isOwnHeader).map(([name, value]) => {
+      const login = readBasicLogin(value)
+      if (login) {
+        const [user, password] = (['username', 'password'] as const).map((name) =>
+          this.formatValue(login[name], { name, isHeader: true }, exchange, scope),
+        )
+        return [name, `basicAuth(${user}, ${password})`] as const
+      }
       const [scheme = ''] = /^(Bearer|Basic|Token|JWT) /i.exec(value) ?? []
       const mayBeKey = name !== 'accept' && name !== 'content-type'
       const code = this.formatValue(value.slice(scheme.length), { name, isHeader: true }, exchange, scope, mayBeKey)

@@ -88,6 +88,18 @@ test('if tests reset the data, an ID comes from its latest creation', () => {
   expect(code).not.toMatch(/team 1|user1/)
 })
 
+test('a user of basic authentication signs up in the setup, with a password that is made up', () => {
+  const headers = { authorization: `Basic ${btoa('ada:hidden-word')}` }
+  const calls: readonly Call[] = [
+    ['POST /accounts', { id: 'ada', password: 'hidden-word' }],
+    ['POST /notes', { text: 'hello' }, {}, headers],
+    ['GET /notes', undefined, ['hello'], headers],
+  ]
+  expect(draft(calls, 'POST /notes')[0]).toMatch(
+    /setup.*password: 'Made-up-word-1!'.*visit.*basicAuth\('ada', 'Made-up-word-1!'\)/,
+  )
+})
+
 test('a route without a visit has a reason', () => {
   const calls: readonly Call[] = [...testTeam(1).slice(0, 2), ['DELETE /admin 403'], ['POST /ping']]
   expect(['POST /login', 'DELETE /admin', 'POST /ping'].flatMap((route) => draft(calls, route))).toEqual([

@@ -19,7 +19,7 @@ import {
 export interface Needs {
   /** The requests without which it cannot be made. */
   readonly certain: readonly Routed[]
-  /** The writes that have first sent a name which its body or its headers repeat. */
+  /** The writes that have first sent a name which its body or its query repeats. */
   readonly likely: readonly Routed[]
   /** The IDs in its path that nothing explains, as those of rows which a test has put into the database. */
   readonly unknownIds: number
@@ -83,7 +83,8 @@ export class Suite {
       const ids = splitPath(exchange).flatMap((part, nth) => (route[nth] === PARAMETER ? decode(part) : []))
       const named = own.filter(({ value, place }) => (place.prefix ? ids.includes(value) : isKeyName(place.name)))
       const found = named.map((one) => ({ ...one, sender: this.findSender(one.value, exchange) }))
-      const isCertain = ({ place }: (typeof found)[number]): boolean => place.prefix !== undefined || isLogin(exchange)
+      const isCertain = ({ place }: (typeof found)[number]): boolean =>
+        place.prefix !== undefined || place.isHeader || isLogin(exchange)
       const listSenders = (some: typeof found) => some.flatMap(({ sender }) => sender ?? [])
       return {
         certain: [...(sources as Set<Routed>), ...this.listLogin(exchange), ...listSenders(found.filter(isCertain))],
