@@ -4,7 +4,7 @@ import { type Amount, compareAmounts, type WrongField } from '../../../core/caus
 import { fieldsOf } from '../../../core/js-values.ts'
 import { pluralize } from '../../../shared/format.ts'
 import { quoteValue } from '../calls.ts'
-import { isPlaceholder, listOtherEntries, type Pattern, pairUp, SPACES, typeOf } from './patterns.ts'
+import { isPlaceholder, listOtherEntries, type Pattern, pairUp, SECRET, SPACES, typeOf } from './patterns.ts'
 
 /** A value, and the pattern that it should fit. */
 export interface Comparison {
@@ -133,11 +133,15 @@ const hasIds = (pattern: Pattern): boolean => {
 
 const findConflict = (id: IdComparison, earlier: readonly IdComparison[]): string | undefined => {
   const { values, space } = id.pattern
+  // A signed token has the user and the second. So a step gets the same one again, if it is repeated sooner than in the
+  // references.
+  const mayRepeat = SECRET.test(values[0]!) && !id.path.includes('[')
   for (const { pattern, value, path } of earlier) {
     const equal = values.filter((one, run) => one === pattern.values[run]).length
     const isSame = `${value}` === `${id.value}`
     if (equal === values.length && !isSame) return `${id.path} is ${quote(id.value)}, but ${path} is ${quote(value)}`
-    if (equal === 0 && isSame && space === pattern.space) return `${id.path} and ${path} are both ${quote(value)}`
+    if (equal === 0 && isSame && space === pattern.space && !mayRepeat)
+      return `${id.path} and ${path} are both ${quote(value)}`
   }
   return undefined
 }

@@ -67,6 +67,19 @@ test.each<[string, unknown, unknown, unknown, string]>([
   ['and those may differ', '<b>1</b> at 0:01', '<b>1</b>  at 1:02', '<b>1</b> at 0:03', ''],
 ])('%s', (_, plain, shifted, value, difference) => expect(judge(plain, shifted, value)).toBe(difference))
 
+test.each([
+  ['a step may get the same token twice', ['***1***', '***2***'], ['***3***', '***4***'], undefined],
+  ['but not the same ID', KEYS, ['a1b2c3d4e5', 'f6a7b8c9d0'], `x and x are both "${KEYS[0]}"`],
+])('%s', (_, plain, shifted, conflict) => {
+  const patterns = [0, 1].map((nth) => new NoiseLearner().learn([plain[nth], shifted[nth]], 'x'))
+  expect(compareIds(patterns.map((pattern) => ({ pattern, value: plain[0], path: 'x' })))).toBe(conflict)
+})
+
+test('two items of a list may not share a token', () => {
+  const [plain, twice] = [2, 1].map((second) => [pair(1, '***1***'), pair(2, `***${second}***`)])
+  expect(judge(plain, plain, twice)).toContain('are both')
+})
+
 test('each run fits the pattern that it has helped to make', async () =>
   await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (one, other) => {

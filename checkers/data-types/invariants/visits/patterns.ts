@@ -75,7 +75,7 @@ const align = (items: readonly unknown[], others: readonly unknown[], rename: (w
 }
 
 /** The history numbers its secrets in the order of their first use. */
-const SECRET = /\*\*\*/
+export const SECRET = /\*\*\*/
 const TIME = /\d:\d\d|\d{8}[T_-]\d{6}|^20\d{12}$|^\W*\d+([-/.])\d+\1\d+\W*$/
 const NUMBER_OR_WORD = /^(-?[\d.]+|[A-Z]?[a-z_-]+|[A-Z_]+)$/
 /** Shorter words that vary are often equal by chance. */
