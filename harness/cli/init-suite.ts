@@ -12,9 +12,9 @@ import { chooseVisits } from '../commands/record/choose-visits.ts'
 import { planTest } from '../commands/test.ts'
 import { type RecordedSuite, recordSuite, type SuiteRequest } from '../library/cluster/record-suite.ts'
 import { EXAMPLE, type FirstTest, TEST_FILE, writeNewFile } from '../targets/first-test.ts'
-import { isWrite } from '../targets/har/read.ts'
+import { type Exchange, isWrite } from '../targets/har/read.ts'
 import { SecretVariables } from '../targets/har/secrets.ts'
-import { formatAddress, toVisitCode } from '../targets/har/write.ts'
+import { formatSharedHeaders, toVisitCode } from '../targets/har/write.ts'
 import { type Deployment, loadDeployment } from '../targets/suite/deployment.ts'
 import { type Draft, Drafter } from '../targets/suite/drafts.ts'
 import { Suite } from '../targets/suite/suite.ts'
@@ -56,19 +56,25 @@ const requireWrites = ({ exchanges, unrecorded }: RecordedSuite, { command: [fil
   throw new UsageError(`${file} has sent ${found} to the application; ${advice}. Nothing was written`)
 }
 
-/** The address under which the suite has called the application. */
-const describeAddress = ({ exchanges }: RecordedSuite): readonly string[] => {
-  const all = exchanges.filter(isWrite).map(({ headers }) => new Map(headers))
-  const [host, origin] = ['host', 'origin'].map((name) => all.find((one) => one.has(name))?.get(name))
-  return host === undefined ? [] : formatAddress(host, origin)
+/** The address under which the suite has called the application, and the type that it always accepts. */
+const listSharedHeaders = (exchanges: readonly Exchange[]): Exchange['headers'] => {
+  const sent = exchanges.filter(isWrite).flatMap(({ headers }) => headers)
+  const accepted = new Set(exchanges.map(({ headers }) => new Map(headers).get('accept')))
+  const names = ['host', 'origin', ...(accepted.size === 1 && !accepted.has('*/*') ? ['accept'] : [])]
+  return names.flatMap((wanted) => sent.filter(([name]) => name === wanted).slice(0, 1))
 }
 
+const withoutHeaders = (exchange: Exchange, shared: Exchange['headers']): Exchange => ({
+  ...exchange,
+  headers: exchange.headers.filter(([name]) => !new Map(shared).has(name)),
+})
+
 /** Drafts visits for the new routes, runs them, and adds those that work to the project. */
-const addVisits = async (recorded: RecordedSuite, { front, copyTest }: Deployment, context: CommandContext) => {
+const addVisits = async (exchanges: readonly Exchange[], { front, copyTest }: Deployment, context: CommandContext) => {
   const files = new VisitFiles('.')
   const known = files.readRoutes()
   const secrets = new SecretVariables(new Map(files.readVariables().map((name) => [name, process.env[name]])))
-  const suite = new Suite(recorded.exchanges, new URL(`http://${front.service}:${front.port}`).origin)
+  const suite = new Suite(exchanges, new URL(`http://${front.service}:${front.port}`).origin)
   const drafter = new Drafter(suite, secrets)
   const drafts = new Map<string, readonly Draft[]>()
   const reasons = new Map<string, string>()
@@ -114,12 +120,18 @@ const record = async (request: InitSuiteRequest, folder: string, context: Comman
   await planTest({ system: copy, parameters: {}, options: {} }, { ...context, printLine: () => {} })
   const recorded = await recordSuite(copy, deployment, request, context)
   requireWrites(recorded, request)
-  const address = describeAddress(recorded)
-  const added = await addVisits(recorded, await load(address), context)
+  const { exchanges, unrecorded } = recorded
+  // A test that exists is not changed, so each new visit brings its own headers.
+  const shared = first === undefined ? [] : listSharedHeaders(exchanges)
+  const address = formatSharedHeaders(shared)
+  const added = await addVisits(
+    exchanges.map((one) => withoutHeaders(one, shared)),
+    await load(address),
+    context,
+  )
   const isNew = first !== undefined && existsSync(VISITS_INDEX)
   const imports = `import * as visits from './${VISITS_INDEX}'\n`
   if (isNew) writeNewFile(test, first.format(toVisitCode([...address, '  visits,']), imports))
-  const { exchanges, unrecorded } = recorded
   return { ...added, test, files: [...(isNew ? [test] : []), ...added.files], requests: exchanges.length, unrecorded }
 }
 

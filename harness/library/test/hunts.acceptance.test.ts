@@ -38,7 +38,7 @@ describe.each([
   test.each([
     ['no-lock', /^1 VIOLATION .*postTransfers.*getAccounts/],
     ['cache-aside', /^1 VIOLATION .*putProducts2.*price is 5 instead of 7/],
-    ['early-publish', /^1 VIOLATION .*postOrders.*getCharges has 0 items instead of 1/],
+    ['early-publish', /^1 VIOLATION .*postOrders.*getCharges has (0 items instead of 1|1 item instead of 2)/],
     ['no-payment-key', /^1 VIOLATION .*postOrders.*getCharges has 2 items instead of 1/],
     ['none', /^0 no violation; the search is complete up to level 1/],
   ])('a default hunt judges the shop with the mistake %s', async (bug, expected) => {

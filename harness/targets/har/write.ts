@@ -295,10 +295,10 @@ const isForm = (page: Exchange, all: readonly Exchange[]): boolean => {
   return page.isPage && after !== undefined && isWrite(after) && !isWrite(before!)
 }
 
-/** The lines that give the application the address that its client has used. */
-export const formatAddress = (host: string, origin: string | undefined): readonly string[] => [
+/** The lines that give all requests the headers of the recording, such as the address that its client has used. */
+export const formatSharedHeaders = (headers: Exchange['headers']): readonly string[] => [
   '  // The application sees the address that was recorded.',
-  `  headers: { host: ${quote(host)}${origin ? `, origin: ${quote(origin)}` : ''} },`,
+  `  headers: ${formatObject(headers.map(([name, value]) => [name, quote(value)]))},`,
 ]
 
 export const toVisitCode = (lines: readonly string[]): VisitCode => {
@@ -317,5 +317,5 @@ export const writeVisit = (exchanges: readonly Exchange[]): VisitCode => {
   })
   const later = exchanges.slice(exchanges.findIndex(isWrite)).filter((one) => !isWrite(one) && !isForm(one, exchanges))
   const reads = later.filter((one) => one === later.findLast(({ url }) => url.href === one.url.href)).slice(-MAX_READS)
-  return toVisitCode([...formatAddress(host, origin), ...writer.formatFields(reads)])
+  return toVisitCode([...formatSharedHeaders(Object.entries({ host, origin })), ...writer.formatFields(reads)])
 }

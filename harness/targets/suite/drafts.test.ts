@@ -170,6 +170,7 @@ test('routes are told apart by their fixed parts, their service, and their field
   const calls: readonly Call[] = [
     ['POST /api/v2/users', { username: 'users' }, { slug: 'ada' }],
     ['POST /api/v2/profiles/ada/follow/'],
+    ['POST /api/v2/profiles/nobody/follow 404'],
     ['POST /oauth2/revoke'],
     ...['apple', 'pear', 'plum'].map((key): Call => [`PUT /store/${key}`, { value: 1 }]),
     ['DELETE /store/pear'],

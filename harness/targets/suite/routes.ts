@@ -51,6 +51,11 @@ const nameOperation = (exchange: Exchange): string => {
   return field ? ` ${field}` : ''
 }
 
+const fits = (route: string, pattern: string): boolean => {
+  const [parts, wanted] = [route.split('/'), pattern.split('/')]
+  return parts.length === wanted.length && wanted.every((part, nth) => part === PARAMETER || part === parts[nth])
+}
+
 /** @param site the origin whose routes have no host */
 export const addRoutes = (exchanges: readonly Exchange[], site: string): readonly Routed[] => {
   const keys = listKeys(exchanges.filter((one) => isWrite(one) && one.status < 400))
@@ -62,11 +67,18 @@ export const addRoutes = (exchanges: readonly Exchange[], site: string): readonl
       ? isDistinctive(part) && !/^[a-z-]+\d$/.test(part)
       : /\d/.test(part) || isDistinctive(part) || keys.has(part)
   }
-  return exchanges.map((exchange) => {
+  const routed = exchanges.map((exchange) => {
     const path = splitPath(exchange).map((part, nth, all) => (isParameter(part, all[nth - 1] ?? '') ? PARAMETER : part))
     const host = exchange.url.origin === site ? '' : exchange.url.host
     return { ...exchange, route: `${exchange.method} ${host}${path.join('/')}${nameOperation(exchange)}` }
   })
+  // A test of a refusal may name a thing that does not exist, and only the routes that have worked show that.
+  const working = new Set(routed.flatMap(({ status, route }) => (status < 400 ? route : [])))
+  return routed.map((one) =>
+    working.has(one.route)
+      ? one
+      : { ...one, route: working.values().find((route) => fits(one.route, route)) ?? one.route },
+  )
 }
 
 /** It gives a token or a session to a user who already exists. */
