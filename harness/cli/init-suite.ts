@@ -140,7 +140,9 @@ const describe = ({ files, test, visits, requests, covered, leftOut, unrecorded 
     ...files.filter((name) => name === test),
     ...(visits > 0 ? [`${pluralize(visits, 'visit')} in ${VISITS_FOLDER}/`] : []),
   ]
-  const direct = `the suite has also used ${unrecorded.join(', ')} without plain HTTP/1. A visit lacks what it has done there, such as filling a database`
+  const direct =
+    `the suite has also used ${unrecorded.join(', ')} without plain HTTP/1. ` +
+    'A visit lacks what it has done there, such as filling a database'
   return [
     written.length > 0 ? `wrote ${written.join(' and ')}` : 'wrote nothing',
     ...labelled('covered', [

@@ -42,7 +42,8 @@ while (my $client = $server->accept) {
   );
   my $isAllowed = $path !~ /teams/ || $users{$header{authorization}};
   my ($status, $answer) = $isAllowed ? ($routes{"$method $path"} // sub { (404, '{}') })->() : (401, '{}');
-  print $client "HTTP/1.1 $status X\r\ncontent-type: application/json\r\nconnection: close\r\ncontent-length: ", length $answer, "\r\n\r\n$answer";
+  print $client "HTTP/1.1 $status X\r\ncontent-type: application/json\r\nconnection: close\r\n",
+    "content-length: ", length $answer, "\r\n\r\n$answer";
 }
 `
 

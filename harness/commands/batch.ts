@@ -24,7 +24,7 @@ export interface Batch {
   readonly count: number
   /** The time budget in ms. No run starts after it is used up. Undefined means no limit. */
   readonly budgetMs: number | undefined
-  /** True if the runs are deterministic copies of each other, or different visits. A violation rate is then meaningless. */
+  /** True if the runs are deterministic copies, or different visits. A violation rate is then meaningless. */
   readonly isExact?: boolean
   /** For a batch of one run: executes further runs if needed. Their review replaces that of the run. */
   readonly followUp?: (result: RunResult, executor: Executor, context: CommandContext) => Promise<FollowUp | undefined>

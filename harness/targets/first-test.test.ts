@@ -208,7 +208,8 @@ test.each([
 
 test('the published ports of a service are those with a fixed port of the host', () => {
   const ports =
-    "['80', '81:82', '127.0.0.1:83-84:85-86', '[::1]:87:88/tcp', '89:90/udp', '127.0.0.1::91', '0:92', { target: 93, published: 94 }, { target: 95 }]"
+    "['80', '81:82', '127.0.0.1:83-84:85-86', '[::1]:87:88/tcp', '89:90/udp', " +
+    "'127.0.0.1::91', '0:92', { target: 93, published: 94 }, { target: 95 }]"
   const { cwd } = createProject({ 'c.yaml': `services: { web: { image: web, ports: ${ports} } }` })
   const found = listPublishedPorts(new ComposeProject([join(cwd, 'c.yaml')], { shell: {}, envFiles: [] }), 'web')
   expect(found.map(({ published, port }) => `${published}:${port}`)).toEqual([

@@ -14,7 +14,7 @@ import { loadGivenSystem } from '../system.ts'
 import { planTest } from '../test.ts'
 import { readTrial, type Trial } from './trial.ts'
 
-/** A draft whose steps succeed costs several runs. After this many, more preparation will not show the effect either. */
+/** A draft whose steps succeed costs several runs. After this many, more preparation seldom helps. */
 const MAX_WORKING_DRAFTS = 3
 
 export interface ChosenVisits {
