@@ -1,5 +1,7 @@
 /** Follows the tutorial for applications and the README, each in a new folder. */
+import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { listFindings } from '../../../results/contracts/finding.ts'
@@ -15,7 +17,14 @@ test(
     let at = createProject()
     const steps = readSteps('tutorials/application.md')
     const hunt = steps.findIndex(({ text }) => text.includes(' hunt '))
-    for (const step of steps.slice(0, hunt)) at = await runGuideStep(step, at)
+    for (const step of steps.slice(0, hunt - 1)) at = await runGuideStep(step, at)
+    // The shop's own port may be in use on this host.
+    const probe = createServer()
+    await once(probe.listen(0, '127.0.0.1'), 'listening')
+    const { port } = probe.address() as AddressInfo
+    probe.close()
+    await runGuideStep({ text: `sed -i s/3000:3000/${port}:3000/ compose.yaml` }, at)
+    await runGuideStep({ ...steps[hunt - 1], text: `SHOP_URL=http://localhost:${port} ${steps[hunt - 1]!.text}` }, at)
     // A search waits this long after nearly each fault, while the worker polls. No timer of the shop exceeds 2 s.
     await runGuideStep({ text: `sed -i "s/^  visits,/&  settle: '3s',/" app.schism.js` }, at)
     const tutorial = readFileSync(join(import.meta.dirname, '../../../docs/tutorials/application.md'), 'utf8')
