@@ -1,5 +1,5 @@
 /** A user's test of an application, as `defineTest` of `schism/test` returns it. */
-import type { ChoiceOption, OptionDeclaration } from '../../checkers/core/options.ts'
+import type { OptionDeclaration } from '../../checkers/core/options.ts'
 import type { RunParameters } from '../../results/contracts/run-parameters.ts'
 import type { ComposeSystem } from '../../results/contracts/user-system.ts'
 import type { Protocol } from './protocol.ts'
@@ -25,10 +25,9 @@ export interface Test extends Workload {
   /** The defaults of a single run, where they differ from those of other tests. */
   readonly defaults?: Partial<RunParameters>
   readonly needs?: BackendNeeds
-  readonly options: {
+  /** A test with `visits` also has the option `visit`, which chooses that of a run. */
+  readonly options: Workload['options'] & {
     readonly settle: OptionDeclaration & { type: 'duration'; default: number }
-    /** Present if the test has `visits`. Each run makes one of them. */
-    readonly visit?: ChoiceOption
   }
   readonly hasOwnSettleTime: boolean
   readonly outsideHosts: readonly string[]
