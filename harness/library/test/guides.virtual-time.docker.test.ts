@@ -34,8 +34,8 @@ test(
     expect(readdirSync(join(at, 'schism-visits')).join()).toBe('index.js,postOrders.js,postTransfers.js,putProducts.js')
     // `hunts.acceptance.test.ts` hunts all three visits.
     await runGuideStep({ text: "sed -i '/postOrders/!s|^export|// &|' schism-visits/index.js" }, at)
-    // The budget only allows for a slow machine.
-    const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --budget 1h --shrink-runs 25 ')
+    // The budget only allows for a slow machine. The finding has one call and one fault, so it needs no minimizing.
+    const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --budget 1h --shrink-runs 1 ')
     await runGuideStep({ ...steps[hunt], text: limited }, at)
     const run = join(at, 'results/runs/latest')
     const page = readFileSync(join(run, 'report.md'), 'utf8')
