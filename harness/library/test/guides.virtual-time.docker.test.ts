@@ -1,15 +1,14 @@
 /** Follows the tutorial for applications and the README, each in a new folder. */
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listFindings } from '../../../results/contracts/finding.ts'
 import { createProject, readSteps, runGuideStep } from '../../testing/guide.ts'
 import { installShop } from '../../testing/shop.ts'
 
-/** A hunt and its minimizing take about four minutes of a processor, which other tests share. */
-const TIMEOUT_MS = 30 * 60_000
+/** The recording, the hunt and the check take about five minutes of a processor, which other tests share. */
+const TIMEOUT_MS = 45 * 60_000
 
 test(
   'the tutorial finds the double charge, shows its cause, and guards against it',
@@ -26,16 +25,17 @@ test(
     await runGuideStep({ text: `sed -i s/3000:3000/${port}:3000/ compose.yaml` }, at)
     await runGuideStep({ ...steps[hunt - 1], text: `SHOP_URL=http://localhost:${port} ${steps[hunt - 1]!.text}` }, at)
     // A search waits this long after nearly each fault, while the worker polls. No timer of the shop exceeds 2 s.
-    await runGuideStep({ text: `sed -i "s/^  visits,/&  settle: '3s',/" app.schism.js` }, at)
+    // With all faults, the hunts take ten minutes of a processor. `hunts.acceptance.test.ts` makes those.
+    const less = "settle: '3s', faults: ['request:lose-answer'],"
+    await runGuideStep({ text: `sed -i "s/^  visits,/& ${less}/" app.schism.js` }, at)
     const tutorial = readFileSync(join(import.meta.dirname, '../../../docs/tutorials/application.md'), 'utf8')
     expect(readFileSync(join(at, 'schism-visits/postOrders.js'), 'utf8')).toContain(
       /```js\n(.*?)```/s.exec(tutorial)![1],
     )
     expect(readdirSync(join(at, 'schism-visits')).join()).toBe('index.js,postOrders.js,postTransfers.js,putProducts.js')
-    // `hunts.acceptance.test.ts` hunts all three visits.
     await runGuideStep({ text: "sed -i '/postOrders/!s|^export|// &|' schism-visits/index.js" }, at)
     // The budget only allows for a slow machine. The finding has one call and one fault, so it needs no minimizing.
-    const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --budget 1h --shrink-runs 1 ')
+    const limited = steps[hunt]!.text.replace(' hunt ', ' hunt --jobs 1 --seed 1 --budget 1h --shrink-runs 1 ')
     await runGuideStep({ ...steps[hunt], text: limited }, at)
     const run = join(at, 'results/runs/latest')
     const page = readFileSync(join(run, 'report.md'), 'utf8')
@@ -43,10 +43,6 @@ test(
     expect(page).toContain('the runs part here')
     expect(existsSync(join(run, 'logs/traffic.pcap'))).toBe(true)
     await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: wrong-effect' }, at)
-    // With all faults, the check of the fix takes several minutes. `npm run bench -- guards` does that.
-    const [finding = ''] = listFindings(join(at, 'findings'))
-    const hunted = { faults: ['request:lose-answer'] }
-    writeFileSync(finding, JSON.stringify({ ...JSON.parse(readFileSync(finding, 'utf8')), hunted }))
     for (const step of steps.slice(hunt + 1)) at = await runGuideStep(step, at)
   },
   TIMEOUT_MS,
