@@ -23,6 +23,8 @@ const described = {
   service: 'the services that take faults; a cluster has a default',
   all: 'do not stop where the command would by default',
   compose: 'the compose files: to test, or to write a test of',
+  'allow-capability': 'a right that a service may have; init writes it into the test',
+  'allow-mount': 'a path that a service may mount; init writes it into the test',
   hosts: "the user's own machines: to test on, or to check and clean",
 }
 
