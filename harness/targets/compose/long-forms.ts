@@ -54,19 +54,23 @@ export const expandDependencies: Change = (value) => {
 /** Removes `.`, `..` and needless slashes from a path in a container. */
 export const cleanPath = (path: string): string => posix.normalize(path).replace(/(?<=.)\/$/, '')
 
+/**
+ * docker compose gives a short form empty options. So a later file that has the same mount in its long form does not
+ * repeat it, and that mount comes last.
+ */
 const expandMount: Change = (mount) => {
   if (typeof mount !== 'string') return mount
   const parts = splitAtColons(mount)
   if (parts.length > 3 || parts.includes('')) return mount
   const [source = '', target, modes = ''] = parts
-  if (target === undefined) return { type: 'volume', target: cleanPath(source) }
+  if (target === undefined) return { type: 'volume', target: cleanPath(source), volume: null }
   const options = modes.split(',')
   return {
     type: /^[./~]/.test(source) || isAbsolute(source) ? 'bind' : 'volume',
     source,
     target: cleanPath(target),
     read_only: options.lastIndexOf('ro') > options.lastIndexOf('rw'),
-    ...(options.includes('nocopy') && { volume: { nocopy: true } }),
+    volume: options.includes('nocopy') ? { nocopy: true } : null,
   }
 }
 

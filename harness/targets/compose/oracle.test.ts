@@ -66,6 +66,13 @@ test('the containers of a generated project get what docker compose gives them',
   await fc.assert(property, { numRuns: propertyRuns(12) })
 })
 
+test('the last mount at a path counts, also if the first file has it in its short form', async (context) => {
+  await requireToolchain(context, HAS_COMPOSE)
+  const toFile = (volumes: string): string => `services: {pulled: {image: web, volumes: [${volumes}]}}`
+  const later = toFile('{type: tmpfs, target: /srv/www}, {type: volume, target: /srv/www}')
+  await compare({ shell: {}, files: { 'compose.yaml': toFile('/srv/www'), 'override.yaml': later } }, { isValid: true })
+})
+
 test('a doubtful service is refused exactly if docker compose refuses it', async (context) => {
   await requireToolchain(context, HAS_COMPOSE)
   const property = fc.asyncProperty(doubtfulFields, (fields) => compare(projectWith(fields), { isValid: false }))

@@ -57,7 +57,7 @@ export const mountSchema = z.object(
     source: setting,
     target: text.min(1).transform(cleanPath),
     read_only: flag.optional(),
-    volume: z.object({ subpath: setting }).optional(),
+    volume: z.object({ subpath: setting }).nullish(),
     tmpfs: z.strictObject({ size: sizeBytes.optional(), mode: fileMode.optional() }).optional(),
   },
   { error: 'expected SOURCE:TARGET, a folder, or type, source and target' },
